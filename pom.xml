@@ -37,10 +37,12 @@
     <module>paxos-transport-netty</module>
     <module>paxos-ranges</module>
     <module>paxos-testkit</module>
-    <module>paxos-micrometer</module>
+    <module>test-fixtures</module>
+    <module>integrations/paxos-micrometer</module>
     <module>paxos-live</module>
     <module>paxos-tools</module>
     <module>paxos-sql</module>
+    <module>paxos-verification</module>
     <module>examples</module>
     <module>examples/getting-started</module>
     <module>examples/spring-boot</module>
@@ -138,6 +140,11 @@
       <dependency>
         <groupId>dev.multipaxos</groupId>
         <artifactId>paxos-ranges</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-test-fixtures</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

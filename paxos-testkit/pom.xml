@@ -63,82 +63,10 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>dev.multipaxos</groupId>
-      <artifactId>paxos-transport-netty</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.multipaxos</groupId>
-      <artifactId>paxos-ranges</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
     <plugins>
-      <plugin>
-        <!-- the tests compile bugs into the library, and say what processor time it took to find them -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>--add-modules=java.compiler,java.management</arg>
-                <arg>--add-reads=dev.multipaxos.testkit=java.compiler,java.management</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- One computes while the other waits; each has ports of its own. The simulations of ranges handle their messages. -->
-          <forkCount>2</forkCount>
-          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -Dio.netty.leakDetection.level=paranoid -Dfork=${surefire.forkNumber} --add-reads dev.multipaxos.testkit=com.google.protobuf</argLine>
-        </configuration>
-        <executions>
-          <execution>
-            <!-- Alone, as it uses all processors. Each bug has classes of its own, which run too briefly for the optimizing compiler to pay. -->
-            <id>planted-bugs</id>
-            <phase>${planted-bugs.phase}</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <forkCount>1</forkCount>
-              <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -Dlogback.configurationFile=planted-bugs-logback.xml</argLine>
-              <useModulePath>false</useModulePath>
-              <includes>
-                <include>**/PlantedBugsTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>**/*$*</exclude>
-              </excludes>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- those of whole nodes over TCP -->
-            <id>oldest-libraries</id>
-            <phase>${oldest-libraries.phase}</phase>
-            <configuration>
-              <includes>
-                <include>**/SharedThreadTest.java</include>
-                <include>**/NettyTransportContractTest.java</include>
-              </includes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <!-- what bin/simulate runs: one jar with all it needs; neither installed nor published -->
         <groupId>org.apache.maven.plugins</groupId>

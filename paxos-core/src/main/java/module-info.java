@@ -20,25 +20,27 @@ module dev.multipaxos {
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.session to
             dev.multipaxos.transport.netty;
-    exports dev.multipaxos.wire to
-            dev.multipaxos.transport.netty,
-            dev.multipaxos.testkit;
-    exports dev.multipaxos.runtime to
-            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.execution to
             dev.multipaxos.testkit;
-    exports dev.multipaxos.runtime.host to
-            dev.multipaxos.testkit;
-    exports dev.multipaxos.runtime.host.catalog to
-            dev.multipaxos.testkit;
-    exports dev.multipaxos.runtime.host.journal to
-            dev.multipaxos.testkit;
-    exports dev.multipaxos.runtime.peer to
-            dev.multipaxos.testkit;
-    exports dev.multipaxos.runtime.snapshot to
+    exports dev.multipaxos.runtime.group to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.loop to
             dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.node to
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.session to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.wire to
+            dev.multipaxos.testkit,
+            dev.multipaxos.transport.netty;
+    exports dev.multipaxos.wire.catalog to
+            dev.multipaxos.transport.netty;
+    exports dev.multipaxos.wire.client to
+            dev.multipaxos.testkit,
+            dev.multipaxos.transport.netty;
+    exports dev.multipaxos.wire.peer to
+            dev.multipaxos.testkit,
+            dev.multipaxos.transport.netty;
+    exports dev.multipaxos.wire.stored to
             dev.multipaxos.testkit;
 }

@@ -5,7 +5,7 @@
     </encoder>
   </appender>
   <!-- a test has a node stop -->
-  <logger name="dev.multipaxos.runtime.NodeRuntime" level="OFF"/>
+  <logger name="dev.multipaxos.runtime.group.NodeRuntime" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="STDOUT"/>
   </root>

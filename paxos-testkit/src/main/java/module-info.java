@@ -15,8 +15,6 @@ module dev.multipaxos.testkit {
 
     opens dev.multipaxos.testkit.contract to
             org.junit.platform.commons;
-    opens dev.multipaxos.testkit.explore to
-            info.picocli;
     opens dev.multipaxos.testkit.sim to
             info.picocli;
 }

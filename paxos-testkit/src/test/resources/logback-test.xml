@@ -5,16 +5,16 @@
     </encoder>
   </appender>
   <!-- these tests stop nodes on purpose -->
-  <logger name="dev.multipaxos.runtime.NodeRuntime" level="OFF"/>
+  <logger name="dev.multipaxos.runtime.group.NodeRuntime" level="OFF"/>
   <logger name="dev.multipaxos.runtime.host.HostLoop" level="OFF"/>
   <logger name="dev.multipaxos.runtime.host.HostedGroup" level="OFF"/>
   <!-- frames that come before their sender is known are dropped, which the simulator brings about all the time -->
-  <logger name="dev.multipaxos.runtime.MemberFrames" level="ERROR"/>
+  <logger name="dev.multipaxos.runtime.group.PeerMessageDispatcher" level="ERROR"/>
   <!-- and its disks fail and its clocks jump on purpose -->
-  <logger name="dev.multipaxos.runtime.loop.StampClock" level="OFF"/>
-  <logger name="dev.multipaxos.storage.Spares" level="OFF"/>
+  <logger name="dev.multipaxos.runtime.loop.LogClock" level="OFF"/>
+  <logger name="dev.multipaxos.storage.directory.SegmentPreallocator" level="OFF"/>
   <!-- calls of the ranges' upkeep are lost on purpose -->
-  <logger name="dev.multipaxos.ranges.upkeep.Chore" level="OFF"/>
+  <logger name="dev.multipaxos.ranges.upkeep.RetriedTask" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="STDOUT"/>
   </root>

@@ -38,12 +38,12 @@ final class Diagnosis {
     static NodeHealth of(NodeStatus status) {
         Diagnosis diagnosis = new Diagnosis(status);
         if (status.role() == NodeStatus.Role.STOPPED) {
-            diagnosis.lookAtTheEnd(status.failure());
+            diagnosis.reportStop(status.failure());
         } else {
-            diagnosis.lookAtOthers();
-            diagnosis.lookAtTheDisk();
-            diagnosis.lookAtTheState();
-            diagnosis.lookAtTheLoad();
+            diagnosis.checkPeers();
+            diagnosis.checkDisk();
+            diagnosis.checkApplyProgress();
+            diagnosis.checkLoad();
             diagnosis.problems.addAll(status.security().problems());
         }
         diagnosis.problems.sort(
@@ -55,7 +55,7 @@ final class Diagnosis {
         problems.add(new Problem(reason, what, advice));
     }
 
-    private void lookAtTheEnd(@Nullable Throwable failure) {
+    private void reportStop(@Nullable Throwable failure) {
         if (failure == null) {
             add(Reason.STOPPED, "the node was closed", "Start a new node if this was not intended");
         } else {
@@ -66,7 +66,7 @@ final class Diagnosis {
         }
     }
 
-    private void lookAtOthers() {
+    private void checkPeers() {
         List<Integer> awaited = status.membership().awaitedFounders();
         if (!awaited.isEmpty()) {
             add(
@@ -90,7 +90,7 @@ final class Diagnosis {
         }
     }
 
-    private void lookAtTheDisk() {
+    private void checkDisk() {
         NodeStatus.Storage storage = status.storage();
         DiskSpace disk = storage.disk();
         if (disk.level() != DiskSpace.Level.PLENTY) {
@@ -108,7 +108,7 @@ final class Diagnosis {
         }
     }
 
-    private void lookAtTheState() {
+    private void checkApplyProgress() {
         NodeStatus.Log log = status.log();
         long lag = log.knownUpTo() - log.executedSlot();
         if (log.rebuilding()) {
@@ -125,12 +125,12 @@ final class Diagnosis {
                             + log.executing().toSeconds() + " s",
                     "Take a thread dump and inspect the stack of the thread paxos-" + status.node() + "-apply");
         } else if (lag > LAG_MAX) {
-            add(Reason.LAGS, "the node is " + lag + " slots behind other members" + remedy(), cause(lag));
+            add(Reason.LAGS, "the node is " + lag + " slots behind other members" + catchUpProgress(), cause(lag));
         }
     }
 
     /** Describes how the node is catching up. */
-    private String remedy() {
+    private String catchUpProgress() {
         return status.snapshot().transfers().stream()
                 .filter(transfer -> transfer.to() == status.node())
                 .findFirst()
@@ -155,7 +155,7 @@ final class Diagnosis {
                 + " process has too little memory or CPU";
     }
 
-    private void lookAtTheLoad() {
+    private void checkLoad() {
         NodeStatus.Load load = status.load();
         boolean many = load.pendingCalls() * 100L >= load.pendingCallsMax() * (long) BUSY_PERCENT;
         boolean large = load.memoryBytes() >= load.memoryBytesMax() / 100 * BUSY_PERCENT;

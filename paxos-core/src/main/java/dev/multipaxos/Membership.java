@@ -56,7 +56,7 @@ public record Membership(List<Member> members, int phase1, int phase2) {
                         Integer.parseInt(text.substring(0, equals).strip()),
                         text.substring(equals + 1).strip()));
             } else {
-                String unseen = Address.unseen(text);
+                String unseen = Address.invisibleCharacterProblem(text);
                 problems.add("member '" + text + "' " + (unseen.isEmpty() ? "must look like 1=host:port" : unseen));
             }
         }

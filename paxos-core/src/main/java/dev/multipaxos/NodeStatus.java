@@ -213,10 +213,10 @@ public final class NodeStatus extends NodeStatusProperties {
     /** Shorter durations are omitted from the string form. */
     private static final long SHOWN_MILLIS = 100;
 
-    private final Whole whole;
+    private final NodeStatusValues values;
 
     NodeStatus(NodeStatusBuilder from) {
-        whole = new Whole(
+        values = new NodeStatusValues(
                 from.node,
                 from.group,
                 from.role,
@@ -334,29 +334,29 @@ public final class NodeStatus extends NodeStatusProperties {
     /** {@return the node's id} */
     @Override
     public int node() {
-        return whole.node;
+        return values.node;
     }
 
     /** {@return the id of the node's group} */
     @Override
     public int group() {
-        return whole.group;
+        return values.group;
     }
 
     /** {@return the node's role} */
     @Override
     public Role role() {
-        return whole.role;
+        return values.role;
     }
 
     /** {@return whether this node leads} */
     public boolean isLeader() {
-        return whole.role == Role.LEADER;
+        return values.role == Role.LEADER;
     }
 
     /** {@return the id of the leader; 0 if the node knows none} */
     public int leader() {
-        return whole.leader;
+        return values.leader;
     }
 
     /**
@@ -364,25 +364,25 @@ public final class NodeStatus extends NodeStatusProperties {
      * serialise that method as the {@code leader} property.
      */
     public int getLeader() {
-        return whole.leader;
+        return values.leader;
     }
 
     /** {@return the highest ballot that the node has promised} */
     @Override
     public Ballot ballot() {
-        return whole.ballot;
+        return values.ballot;
     }
 
     /** {@return the port that the node listens on} */
     @Override
     public int port() {
-        return whole.port;
+        return values.port;
     }
 
     /** {@return why the node stopped; null if it is running or was closed} */
     @Override
     public @Nullable Throwable failure() {
-        return whole.failure;
+        return values.failure;
     }
 
     /** {@return the node's health, with its problems and advice} */
@@ -393,61 +393,61 @@ public final class NodeStatus extends NodeStatusProperties {
     /** {@return the node's progress in the log} */
     @Override
     public Log log() {
-        return whole.log;
+        return values.log;
     }
 
     /** {@return the latest snapshot and the transfers in progress} */
     @Override
     public Snapshots snapshot() {
-        return whole.snapshot;
+        return values.snapshot;
     }
 
     /** {@return the status of the storage} */
     @Override
     public Storage storage() {
-        return whole.storage;
+        return values.storage;
     }
 
     /** {@return the pending requests and memory use} */
     @Override
     public Load load() {
-        return whole.load;
+        return values.load;
     }
 
     /** {@return the connections to other members} */
     @Override
     public Peers peers() {
-        return whole.peers;
+        return values.peers;
     }
 
     /** {@return the node's view of the membership} */
     @Override
     public Members membership() {
-        return whole.membership;
+        return values.membership;
     }
 
     /** {@return the status of the node's certificates and storage keys} */
     public SecurityStatus security() {
-        return whole.security;
+        return values.security;
     }
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof NodeStatus status && whole.equals(status.whole);
+        return other instanceof NodeStatus status && values.equals(status.values);
     }
 
     @Override
     public int hashCode() {
-        return whole.hashCode();
+        return values.hashCode();
     }
 
     /** {@return the status as one human-readable line; its wording may change, so programs should use the accessors} */
     @Override
     public String toString() {
-        return whole.toString();
+        return values.toString();
     }
 
-    private record Whole(
+    private record NodeStatusValues(
             int node,
             int group,
             Role role,

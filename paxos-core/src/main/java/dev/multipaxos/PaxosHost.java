@@ -4,12 +4,12 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
-import dev.multipaxos.runtime.loop.Joining;
+import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.GroupEntry;
-import dev.multipaxos.wire.HostEntry;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostEntry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -259,7 +259,7 @@ public final class PaxosHost implements AutoCloseable {
         private final List<GroupType<?, ?, ?>> types = new ArrayList<>();
         private int id;
         private @Nullable Membership membership;
-        private @Nullable Joining joining;
+        private @Nullable JoinConfig joinConfig;
         private @Nullable DurableStorage storage;
         private @Nullable Transport transport;
         private @Nullable String bind;
@@ -282,7 +282,7 @@ public final class PaxosHost implements AutoCloseable {
         public Builder member(int id, Membership membership) {
             this.id = id;
             this.membership = Objects.requireNonNull(membership, "membership");
-            this.joining = null;
+            this.joinConfig = null;
             return this;
         }
 
@@ -298,7 +298,7 @@ public final class PaxosHost implements AutoCloseable {
         public Builder join(Member self, String... seeds) {
             this.id = self.id();
             this.membership = null;
-            this.joining = new Joining(
+            this.joinConfig = new JoinConfig(
                     self.address(),
                     Bytes.EMPTY,
                     List.of(),
@@ -433,7 +433,7 @@ public final class PaxosHost implements AutoCloseable {
          *     of a stored group is missing
          */
         public PaxosHost start() {
-            Introduction self = new Introduction("host", id, membership, joining, bind);
+            MemberIdentityConfig self = new MemberIdentityConfig("host", id, membership, joinConfig, bind);
             List<String> problems = self.problems(storage, transport);
             problems.addAll(self.bindProblems());
             addProblems(problems);
@@ -442,8 +442,8 @@ public final class PaxosHost implements AutoCloseable {
             }
             HostSettings settings = new HostSettings(
                     id,
-                    self.founders(),
-                    joining,
+                    self.initialMembers(),
+                    joinConfig,
                     self.listensOn(),
                     storage,
                     transport,
@@ -466,7 +466,7 @@ public final class PaxosHost implements AutoCloseable {
                 problems.add("host id " + highest + " must be at most " + HostEntry.ID_MAX);
             }
             if ((membership != null && (!membership.zones().isEmpty() || membership.phase1() != 0))
-                    || (joining != null && !joining.zone().isEmpty())) {
+                    || (joinConfig != null && !joinConfig.zone().isEmpty())) {
                 problems.add("hosts use majority quorums and ignore zones when placing groups: remove the zones"
                         + " and custom quorums");
             }

@@ -1,11 +1,11 @@
 package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.NodeRuntime;
-import dev.multipaxos.runtime.NodeStart;
-import dev.multipaxos.runtime.execution.NoState;
-import dev.multipaxos.runtime.loop.Joining;
+import dev.multipaxos.runtime.execution.WitnessStateMachine;
+import dev.multipaxos.runtime.group.NodeRuntime;
+import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.node.NodeStart;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
@@ -78,7 +78,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      * @return a builder
      */
     public static Builder<Void, Void> witness() {
-        return new Builder<>(new NoState(), NoState.CODEC, NoState.CODEC);
+        return new Builder<>(new WitnessStateMachine(), WitnessStateMachine.CODEC, WitnessStateMachine.CODEC);
     }
 
     /**
@@ -367,7 +367,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         private int node;
         private int group = 1;
         private @Nullable Membership membership;
-        private @Nullable Joining joining;
+        private @Nullable JoinConfig joinConfig;
         private @Nullable DurableStorage storage;
         private @Nullable Transport transport;
         private @Nullable String bind;
@@ -397,7 +397,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         public Builder<C, R> member(int id, Membership membership) {
             this.node = id;
             this.membership = Objects.requireNonNull(membership, "membership");
-            this.joining = null;
+            this.joinConfig = null;
             return this;
         }
 
@@ -417,7 +417,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
             Objects.requireNonNull(self, "self");
             this.node = self.id();
             this.membership = null;
-            this.joining = new Joining(
+            this.joinConfig = new JoinConfig(
                     self.address(),
                     Bytes.EMPTY,
                     List.of(),
@@ -603,7 +603,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
          *     machine throws
          */
         public PaxosNode<C, R> start() {
-            Introduction self = new Introduction("node", node, membership, joining, bind);
+            MemberIdentityConfig self = new MemberIdentityConfig("node", node, membership, joinConfig, bind);
             List<String> problems = problems(self);
             if (!problems.isEmpty() || storage == null || transport == null) {
                 throw new PaxosException.InvalidConfiguration(problems);
@@ -613,7 +613,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
                     NodeStart.start(new NodeSettings<>(
                             node,
                             group,
-                            self.founders(),
+                            self.initialMembers(),
                             self.listensOn(),
                             storage,
                             transport,
@@ -621,29 +621,30 @@ public final class PaxosNode<C, R> implements AutoCloseable {
                             limits,
                             retention,
                             // A witness supports every application version.
-                            stateMachine instanceof NoState ? Integer.MAX_VALUE : version,
+                            stateMachine instanceof WitnessStateMachine ? Integer.MAX_VALUE : version,
                             forcesOnLoop,
                             forgetRefusal,
                             listener,
                             stateMachine,
                             commands,
                             answers,
-                            joining,
+                            joinConfig,
                             priority)),
                     stateMachine,
                     timing.callDeadline());
         }
 
-        private List<String> problems(Introduction self) {
+        private List<String> problems(MemberIdentityConfig self) {
             List<String> problems = self.problems(storage, transport);
-            if (stateMachine instanceof NoState && self.founders().members().size() == 1) {
+            if (stateMachine instanceof WitnessStateMachine
+                    && self.initialMembers().members().size() == 1) {
                 problems.add("a witness cannot bootstrap a cluster alone: at least one member must have a state"
                         + " machine");
             }
             if (group <= 0) {
                 problems.add("group " + group + " must be positive");
             }
-            if (stateMachine instanceof NoState && priority != 0) {
+            if (stateMachine instanceof WitnessStateMachine && priority != 0) {
                 problems.add(
                         "priority " + priority + " has no effect on a witness, which never leads: remove the setting");
             }

@@ -131,7 +131,7 @@ public final class StateReader<S> {
     /** Looks up the state machine on every call, because a wrapper may replace its delegate. */
     private S state() {
         StringBuilder found = new StringBuilder();
-        for (StateMachine<?, ?> machine = outermost; machine != null; machine = behind(machine)) {
+        for (StateMachine<?, ?> machine = outermost; machine != null; machine = unwrap(machine)) {
             if (type.isInstance(machine)) {
                 return type.cast(machine);
             }
@@ -142,7 +142,7 @@ public final class StateReader<S> {
                 "the state machine of this node is a " + found + ", not a " + type.getName());
     }
 
-    private static @Nullable StateMachine<?, ?> behind(StateMachine<?, ?> machine) {
+    private static @Nullable StateMachine<?, ?> unwrap(StateMachine<?, ?> machine) {
         return machine instanceof StateMachineWrapper wrapper ? wrapper.wrapped() : null;
     }
 }

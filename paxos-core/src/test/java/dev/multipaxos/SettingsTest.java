@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class SettingsTest {
 
-    private static final class Nothing implements StateMachine<Bytes, Bytes> {
+    private static final class NoOpStateMachine implements StateMachine<Bytes, Bytes> {
         @Override
         public Bytes apply(Context at, Bytes command) {
             return Bytes.EMPTY;
@@ -314,7 +314,7 @@ class SettingsTest {
 
     @Test
     void start_reports_all_configuration_problems_together() {
-        assertThatThrownBy(() -> PaxosNode.builder(new Nothing(), Codec.bytes(), Codec.bytes())
+        assertThatThrownBy(() -> PaxosNode.builder(new NoOpStateMachine(), Codec.bytes(), Codec.bytes())
                         .member(4, Membership.of("1=a:1", "2=b", "3=c:3"))
                         .bind("nowhere")
                         .group(0)

@@ -2,8 +2,8 @@ package dev.multipaxos.benchmarks;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.Batcher;
-import dev.multipaxos.runtime.loop.Room;
-import dev.multipaxos.runtime.loop.StampClock;
+import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.wire.Command;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -32,10 +32,10 @@ public class BatcherBenchmark {
     private static final int COMMAND_BYTES = 128;
     private static final int BATCH_BYTES = 64 << 10;
 
-    private final Room room = new Room(COMMANDS, Long.MAX_VALUE);
-    private final StampClock clock = new StampClock(
+    private final RequestBudget requestBudget = new RequestBudget(COMMANDS, Long.MAX_VALUE);
+    private final LogClock clock = new LogClock(
             System::currentTimeMillis, () -> System.nanoTime() / 1_000_000, () -> 0, () -> Long.MAX_VALUE, () -> {});
-    private final Batcher batcher = new Batcher(BATCH_BYTES, room, clock);
+    private final Batcher batcher = new Batcher(BATCH_BYTES, requestBudget, clock);
     private final CoreGroup group = new CoreGroup(1);
     private final Bytes payload = Bytes.wrap(new byte[COMMAND_BYTES]);
     private long sequence;

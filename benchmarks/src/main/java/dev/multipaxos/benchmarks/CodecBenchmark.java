@@ -5,11 +5,11 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.PeerCodec;
-import dev.multipaxos.wire.PeerFrames;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.peer.PeerFrames;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -109,8 +109,8 @@ public class CodecBenchmark {
         }
 
         @Override
-        public void onEdge(Envelope envelope, Edge edge) {
-            throw new IllegalStateException("unexpected control message: " + edge);
+        public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+            throw new IllegalStateException("unexpected control message: " + controlMessage);
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.multipaxos.benchmarks;
 
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -29,7 +29,7 @@ public class MailboxBenchmark {
     private static final int LETTERS_MAX = 4_096;
 
     private final Mailbox<Object> mailbox = new Mailbox<>(1L << 20);
-    private final Mail<Object> letter = loop -> {};
+    private final LoopEvent<Object> letter = loop -> {};
     private volatile int waiting;
 
     /** Adds one event, as an application thread does. Waits while the loop is far behind, to model backpressure. */
@@ -52,7 +52,7 @@ public class MailboxBenchmark {
     @Group("handOver")
     @GroupThreads(1)
     public void drain(Blackhole letters) {
-        mailbox.heed();
+        mailbox.clearPoke();
         var taken = mailbox.drain();
         taken.forEach(letters::consume);
         waiting = taken.size();

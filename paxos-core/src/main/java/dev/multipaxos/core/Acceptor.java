@@ -60,15 +60,15 @@ final class Acceptor {
                 new ArrayList<>();
         for (Unknown lost : unknown.ranges()) {
             if (covered < lost.first()) {
-                if (!answer.tell(covered, lost.first() - 1, before)) {
+                if (!answer.sendRange(covered, lost.first() - 1, before)) {
                     return;
                 }
                 before = new ArrayList<>();
             }
-            name(lost, before);
+            addLostRange(lost, before);
             covered = lost.last() + 1;
         }
-        answer.tell(covered, Long.MAX_VALUE, before);
+        answer.sendRange(covered, Long.MAX_VALUE, before);
     }
 
     /**
@@ -76,7 +76,7 @@ final class Acceptor {
      * one, with the highest ballot. The merged range still covers only lost slots, and its ballot still bounds every
      * lost vote.
      */
-    private static void name(Unknown lost, List<Unknown> before) {
+    private static void addLostRange(Unknown lost, List<Unknown> before) {
         if (before.size() == Promise.UNKNOWN_MAX) {
             Unknown last = before.remove(before.size() - 1);
             before.add(new Unknown(last.first(), lost.last(), last.upTo().max(lost.upTo())));
@@ -93,7 +93,7 @@ final class Acceptor {
         private final int to;
         private final Prepare asked;
         private final Effects effects;
-        private long told; // The number of bytes sent so far.
+        private long sentBytes; // The number of bytes sent so far.
 
         Answer(int to, Prepare asked, Effects effects) {
             this.to = to;
@@ -102,7 +102,7 @@ final class Acceptor {
         }
 
         /** Sends the entries in a range of slots. Returns false if the response reached its size limit first. */
-        boolean tell(long coveredFrom, long coveredTo, List<Unknown> unknown) {
+        boolean sendRange(long coveredFrom, long coveredTo, List<Unknown> unknown) {
             long covered = coveredFrom;
             List<Entry> chunk = new ArrayList<>();
             long bytes = 0;
@@ -114,8 +114,8 @@ final class Acceptor {
                 Value value = log.value(slot);
                 int size = value.bytes() + Parameters.ENTRY_OVERHEAD_BYTES;
                 if (!chunk.isEmpty() && bytes + size > parameters.chunkBytes()) {
-                    told += bytes;
-                    boolean more = told >= parameters.answerBytes();
+                    sentBytes += bytes;
+                    boolean more = sentBytes >= parameters.answerBytes();
                     send(covered, slot - 1, chunk, unknown, more);
                     if (more) {
                         return false;
@@ -127,7 +127,7 @@ final class Acceptor {
                 chunk.add(new Entry(slot, log.ballot(slot), value, log.isChosen(slot)));
                 bytes += size;
             }
-            told += bytes;
+            sentBytes += bytes;
             send(covered, coveredTo, chunk, unknown, false);
             return true;
         }

@@ -22,7 +22,7 @@ final class Campaign {
     private final CatchUp catchUp;
     private final Compaction compaction;
     private final Reconfiguration reconfiguration;
-    private final HandingOver handingOver;
+    private final LeadershipTransfer leadershipTransfer;
 
     Campaign(
             int self,
@@ -36,7 +36,7 @@ final class Campaign {
             CatchUp catchUp,
             Compaction compaction,
             Reconfiguration reconfiguration,
-            HandingOver handingOver) {
+            LeadershipTransfer leadershipTransfer) {
         this.self = self;
         this.members = members;
         this.learner = learner;
@@ -48,7 +48,7 @@ final class Campaign {
         this.catchUp = catchUp;
         this.compaction = compaction;
         this.reconfiguration = reconfiguration;
-        this.handingOver = handingOver;
+        this.leadershipTransfer = leadershipTransfer;
     }
 
     void onTick(Effects effects) {
@@ -86,12 +86,12 @@ final class Campaign {
     }
 
     private void onTickAsLeader(Effects effects) {
-        boolean goesOn = handingOver.onTick();
-        if (reconfiguration.isDismissed() && !goesOn) {
-            handingOver.begin(0, List.of());
+        boolean goesOn = leadershipTransfer.onTick();
+        if (reconfiguration.isRemovedLeader() && !goesOn) {
+            leadershipTransfer.begin(0, List.of());
         }
         if (election.isLost(proposer.mustFetch(), learner.chosenUpTo())
-                || (reconfiguration.isDismissed() && !handingOver.isUnderWay())) {
+                || (reconfiguration.isRemovedLeader() && !leadershipTransfer.isInProgress())) {
             stepDown(effects);
             return;
         }
@@ -166,7 +166,7 @@ final class Campaign {
      * notified of all chosen slots.
      */
     void handOver(Effects effects) {
-        int heir = handingOver.heir();
+        int heir = leadershipTransfer.selectSuccessor();
         if (heir != 0) {
             Ballot givenUp = proposer.ballot();
             stepDown(effects);
@@ -207,7 +207,7 @@ final class Campaign {
         reads.refuseAll(effects);
         lease.drop();
         reconfiguration.abandon();
-        handingOver.abandon();
+        leadershipTransfer.abandon();
     }
 
     void stepDownBelow(Ballot higher, Effects effects) {

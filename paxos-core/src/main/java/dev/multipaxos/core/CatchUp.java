@@ -26,7 +26,7 @@ final class CatchUp {
     private final Members members;
     private final ReplicatedLog log;
     private final Learner learner;
-    private final BySeat chosenUpTo;
+    private final PerMember chosenUpTo;
     private final Fetch above;
     private final Fetch lost;
 
@@ -36,7 +36,7 @@ final class CatchUp {
         this.members = members;
         this.log = log;
         this.learner = learner;
-        this.chosenUpTo = new BySeat(members.seats(), 0);
+        this.chosenUpTo = new PerMember(members.seats(), 0);
         this.above = new Fetch(parameters.heartbeatTicks(), parameters.electionTicks());
         this.lost = new Fetch(parameters.heartbeatTicks(), parameters.electionTicks());
     }
@@ -81,7 +81,7 @@ final class CatchUp {
      * Returns whether more slots may be fetched. Slots after a lost range stay in memory until the range is repaired,
      * so they are only fetched up to the memory budget.
      */
-    private boolean hasRoom(Fetch fetch) {
+    private boolean hasCapacity(Fetch fetch) {
         boolean piles = fetch == above && learner.isRebuilding();
         return prefix(fetch) < end(fetch) && !(piles && log.bytes() > parameters.retainedBytesMax());
     }
@@ -97,8 +97,8 @@ final class CatchUp {
 
     private void onTick(Fetch fetch, Effects effects) {
         if (!isBehind(fetch)) {
-            fetch.rest();
-        } else if (hasRoom(fetch) && fetch.isDue(prefix(fetch) + 1)) {
+            fetch.reset();
+        } else if (hasCapacity(fetch) && fetch.isDue(prefix(fetch) + 1)) {
             ask(fetch, nextProvider(fetch), effects);
         }
     }
@@ -107,10 +107,10 @@ final class CatchUp {
      * Called when the ring may have more free capacity. If the last response filled the ring, this immediately requests
      * more from the same member, but avoids requests for only a few slots.
      */
-    void onRoom(Effects effects) {
+    void onCapacityFreed(Effects effects) {
         long missing = known() - prefix(above);
         boolean worthwhile =
-                hasRoom(above) && log.end() - prefix(above) >= Math.min(parameters.alpha() / 2 + 1, missing);
+                hasCapacity(above) && log.end() - prefix(above) >= Math.min(parameters.alpha() / 2 + 1, missing);
         if (missing > 0
                 && worthwhile
                 && above.isAnswered(prefix(above))
@@ -138,7 +138,7 @@ final class CatchUp {
         if (members.node(seat) == self) {
             return fetch == lost ? log.base() : 0;
         }
-        return fetch.isInVain() ? known() : chosenUpTo.of(seat);
+        return fetch.isUnanswered() ? known() : chosenUpTo.of(seat);
     }
 
     /** Requests the missing slots up to the next slot that this node knows to be chosen. */
@@ -211,8 +211,8 @@ final class CatchUp {
         boolean helped = fetch.askedFrom() >= reply.fromSlot() && fetch.askedFrom() <= last && prefix(fetch) >= last;
         int seat = members.seatOf(from);
         if (helped && reply.more() && prefix(fetch) == last) { // If the prefix is longer, a later part arrived first.
-            fetch.goOn(last + 1);
-        } else if (helped && isBehind(fetch) && hasRoom(fetch) && reach(fetch, seat) > prefix(fetch)) {
+            fetch.expectNextPart(last + 1);
+        } else if (helped && isBehind(fetch) && hasCapacity(fetch) && reach(fetch, seat) > prefix(fetch)) {
             ask(fetch, seat, effects);
         } else if (last < fetch.askedFrom() && !reply.values().isEmpty() && !reply.more()) {
             fetch.onRepeated();

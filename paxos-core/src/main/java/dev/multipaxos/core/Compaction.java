@@ -26,7 +26,7 @@ final class Compaction {
     private final Members members;
     private final ReplicatedLog log;
     private final Learner learner;
-    private final BySeat holds; // This node's own entry is only updated once the prefix is durable.
+    private final PerMember holds; // This node's own entry is only updated once the prefix is durable.
     private long clearedUpTo; // This is at most the last applied slot, and never decreases between restarts.
     private int countdown;
     private long owedFrom; // The disk has lost (owedFrom, owedUpTo], which is fetched from other members.
@@ -38,7 +38,7 @@ final class Compaction {
         this.members = members;
         this.log = log;
         this.learner = learner;
-        this.holds = new BySeat(members.seats(), 0);
+        this.holds = new PerMember(members.seats(), 0);
         this.countdown = parameters.heartbeatTicks();
         holds.set(members.seatOf(self), learner.executed());
         if (learner.isRebuilding()) {
@@ -67,7 +67,7 @@ final class Compaction {
                 && members.register().isSettled()) {
             return;
         }
-        sayToItself(executed, effects);
+        reportToSelf(executed, effects);
         if (leader != 0 && leader != self) {
             effects.send(leader, new Holds(durable(executed)));
         }
@@ -84,8 +84,8 @@ final class Compaction {
         long now = learner.executed();
         int eighth = Math.max(1, parameters.ring() / 8);
         boolean full = now / eighth > before / eighth && log.top() - log.base() > parameters.ring() / 2;
-        if (full || isCrowded()) {
-            sayToItself(now, effects);
+        if (full || isOverMemoryLimit()) {
+            reportToSelf(now, effects);
         }
     }
 
@@ -93,7 +93,7 @@ final class Compaction {
      * Reports the applied prefix to this node itself. The message is delivered once the prefix is durable, and the
      * slots may then be evicted.
      */
-    private void sayToItself(long executed, Effects effects) {
+    private void reportToSelf(long executed, Effects effects) {
         if (learner.recordedUpTo() < executed) {
             learner.recordChosenUpTo(effects);
         }
@@ -166,7 +166,7 @@ final class Compaction {
      * Returns whether memory is over its limit and some of it will be freed soon: applied slots once they are durable,
      * or the slots after a lost range once other members have sent that range.
      */
-    private boolean isCrowded() {
+    private boolean isOverMemoryLimit() {
         return log.bytes() > parameters.memoryBytesMax() && learner.executed() != log.base();
     }
 
@@ -177,13 +177,13 @@ final class Compaction {
     boolean isTooFullFor(Message.Accept accept) {
         long next = learner.chosenUpTo() + 1;
         boolean lacks = next <= accept.chosenUpTo() && !log.isChosen(next) && !log.isVotedAt(next, accept.ballot());
-        return isCrowded() || (lacks && log.bytes() > parameters.retainedBytesMax());
+        return isOverMemoryLimit() || (lacks && log.bytes() > parameters.retainedBytesMax());
     }
 
     /** Evicts all slots that can be evicted now, and makes the other applied slots evictable soon. */
     void shed(Effects effects) {
         long done = learner.executed();
-        sayToItself(done, effects);
+        reportToSelf(done, effects);
         log.dropUpTo(Math.min(done, holdsOf(self)));
     }
 

@@ -193,7 +193,7 @@ public final class Configuration {
      */
     public boolean isPhase1Quorum(long votes) {
         if (hasZones()) {
-            return Electorate.count(sets, votes) >= quorums.phase1();
+            return VoterSet.count(sets, votes) >= quorums.phase1();
         }
         return Long.bitCount(votes) >= quorums.phase1();
     }
@@ -206,7 +206,7 @@ public final class Configuration {
      */
     public boolean isPhase2Quorum(long votes) {
         if (hasZones()) {
-            return Electorate.count(sets, votes) >= quorums.phase2();
+            return VoterSet.count(sets, votes) >= quorums.phase2();
         }
         return Long.bitCount(votes) >= quorums.phase2();
     }

@@ -27,13 +27,13 @@ final class Election {
      * @param preVoted the ballot of the current pre-vote, or {@link Ballot#ZERO} in other phases
      * @param granted the seats that granted the pre-vote
      * @param heard the seats that the leader has heard from since its last heartbeat
-     * @param patience the ticks until the leader counts as silent when responding to pre-votes
+     * @param leaderTimeoutTicks the ticks until the leader counts as silent when responding to pre-votes
      * @param countdown the ticks until this node next campaigns or, as leader, steps down for lack of a quorum
      * @param fetching the ticks for which a candidate or leader still waits for missing chosen values
      * @param heartbeat the ticks until a leader's next heartbeat or a candidate's next retransmission
      * @param checkedAt the leader's chosen prefix when it last grew or when no value was missing
      * @param mayLead whether this node may campaign
-     * @param unrest the ticks until recent elections stop counting toward the growth of T
+     * @param recentElectionTicks the ticks until recent elections stop counting toward the growth of T
      * @param ownRound the round of this node's last election
      * @param released the ballot whose leader transferred leadership to this node, or {@link Ballot#ZERO} if this
      *     campaign is not a transfer
@@ -46,13 +46,13 @@ final class Election {
             Ballot preVoted,
             long granted,
             long heard,
-            int patience,
+            int leaderTimeoutTicks,
             int countdown,
             int fetching,
             int heartbeat,
             long checkedAt,
             boolean mayLead,
-            long unrest,
+            long recentElectionTicks,
             long ownRound,
             Ballot released)
             implements ReplicaState.Part {}
@@ -80,13 +80,13 @@ final class Election {
     private Ballot preVoted = Ballot.ZERO;
     private long granted;
     private long heard;
-    private int patience;
+    private int leaderTimeoutTicks;
     private int countdown;
     private int fetching;
     private int heartbeat;
     private long checkedAt;
     private boolean mayLead = true;
-    private long unrest; // Each election increases this value, and each tick decreases it.
+    private long recentElectionTicks; // Each election increases this value, and each tick decreases it.
     private long ownRound;
     private Ballot released = Ballot.ZERO;
 
@@ -102,7 +102,7 @@ final class Election {
      * Returns the voters of the first slot that is not known to be chosen. A leader needs them to be elected and to
      * stay leader.
      */
-    private Electorate electorate() {
+    private VoterSet voterSet() {
         return members.of(learner.chosenUpTo() + 1);
     }
 
@@ -115,7 +115,7 @@ final class Election {
         if (phase == Phase.LEADING) {
             return self;
         }
-        return patience > 0 ? leader.node() : 0;
+        return leaderTimeoutTicks > 0 ? leader.node() : 0;
     }
 
     /**
@@ -124,12 +124,12 @@ final class Election {
      */
     private int electionTicks() {
         long usual = (long) USUAL * REMEMBERED * parameters.electionTicks();
-        return (int) (parameters.electionTicks() + Math.max(0, unrest - usual) / REMEMBERED);
+        return (int) (parameters.electionTicks() + Math.max(0, recentElectionTicks - usual) / REMEMBERED);
     }
 
     private void remember() {
         long one = (long) REMEMBERED * parameters.electionTicks();
-        unrest = Math.min(unrest + one, (USUAL + parameters.electionGrowthMax() - 1) * one);
+        recentElectionTicks = Math.min(recentElectionTicks + one, (USUAL + parameters.electionGrowthMax() - 1) * one);
     }
 
     /**
@@ -158,7 +158,7 @@ final class Election {
     }
 
     /** Records a ballot that results from a leadership transfer. No leader timed out, so T does not grow. */
-    void seeWanted(Ballot ballot) {
+    void seeTransferBallot(Ballot ballot) {
         seenRound = Math.max(seenRound, ballot.round());
     }
 
@@ -176,14 +176,14 @@ final class Election {
     void onLeader(Ballot ballot) {
         see(ballot);
         leader = leader.max(ballot);
-        patience = electionTicks();
+        leaderTimeoutTicks = electionTicks();
         attempt = 0;
         follow();
     }
 
     /** Treats the leader as silent, however recent its last message was. */
     void onLeaderLost() {
-        patience = 0;
+        leaderTimeoutTicks = 0;
     }
 
     /** Becomes a follower and restarts the randomized election timer. */
@@ -225,7 +225,7 @@ final class Election {
     }
 
     boolean isPreVoted() {
-        return electorate().isPhase1Quorum(granted);
+        return voterSet().isPhase1Quorum(granted);
     }
 
     /**
@@ -256,7 +256,7 @@ final class Election {
         phase = Phase.LEADING;
         released = Ballot.ZERO;
         leader = ballot;
-        patience = 0; // After stepping down, this node knows no leader.
+        leaderTimeoutTicks = 0; // After stepping down, this node knows no leader.
         attempt = 0;
         heard |= members.bit(self); // The members whose promises elected this node also count as having responded.
         countdown = electionTicks();
@@ -268,7 +268,8 @@ final class Election {
      * Grants the pre-vote if this node hears from no leader, would promise the ballot, and is not barred by a lease.
      */
     PreVoteReply answer(PreVote message, Ballot promised, long chosenUpTo, boolean barred) {
-        boolean grants = phase != Phase.LEADING && patience == 0 && !barred && promised.isBelow(message.ballot());
+        boolean grants =
+                phase != Phase.LEADING && leaderTimeoutTicks == 0 && !barred && promised.isBelow(message.ballot());
         return new PreVoteReply(message.ballot(), grants, promised, chosenUpTo);
     }
 
@@ -295,7 +296,7 @@ final class Election {
      */
     void hear(int node) {
         heard |= members.bit(node);
-        if (phase == Phase.LEADING && electorate().isPhase2Quorum(heard)) {
+        if (phase == Phase.LEADING && voterSet().isPhase2Quorum(heard)) {
             countdown = electionTicks();
         }
     }
@@ -314,11 +315,11 @@ final class Election {
     }
 
     void onTick() {
-        patience = Math.max(0, patience - 1);
+        leaderTimeoutTicks = Math.max(0, leaderTimeoutTicks - 1);
         fetching = Math.max(0, fetching - 1);
         countdown = Math.max(0, countdown - 1);
         heartbeat = Math.max(0, heartbeat - 1);
-        unrest = Math.max(0, unrest - 1);
+        recentElectionTicks = Math.max(0, recentElectionTicks - 1);
     }
 
     /** Returns whether it is time to start a campaign. */
@@ -359,14 +360,28 @@ final class Election {
             checkedAt = chosenUpTo;
             fetching = parameters.electionTicks();
         }
-        boolean alone = electorate().isPhase2Quorum(members.bit(self));
+        boolean alone = voterSet().isPhase2Quorum(members.bit(self));
         return fetching == 0 || (countdown == 0 && !alone);
     }
 
     State state() {
         return new State(
-                phase, leader, seenRound, attempt, preVoted, granted, heard, patience, countdown, fetching, heartbeat,
-                checkedAt, mayLead, unrest, ownRound, released);
+                phase,
+                leader,
+                seenRound,
+                attempt,
+                preVoted,
+                granted,
+                heard,
+                leaderTimeoutTicks,
+                countdown,
+                fetching,
+                heartbeat,
+                checkedAt,
+                mayLead,
+                recentElectionTicks,
+                ownRound,
+                released);
     }
 
     void restore(State state) {
@@ -377,13 +392,13 @@ final class Election {
         preVoted = state.preVoted();
         granted = state.granted();
         heard = state.heard();
-        patience = state.patience();
+        leaderTimeoutTicks = state.leaderTimeoutTicks();
         countdown = state.countdown();
         fetching = state.fetching();
         heartbeat = state.heartbeat();
         checkedAt = state.checkedAt();
         mayLead = state.mayLead();
-        unrest = state.unrest();
+        recentElectionTicks = state.recentElectionTicks();
         ownRound = state.ownRound();
         released = state.released();
     }

@@ -11,31 +11,31 @@ final class Fetch {
      *
      * @param asked the seat of the last request, or -1 before the first
      * @param askedFrom the first slot of the last request, or 0 if no slot is missing
-     * @param patience the request timeout, in ticks
+     * @param timeoutTicks the request timeout, in ticks
      * @param countdown the ticks until the next request
-     * @param questions the number of requests for that first slot
+     * @param requestCount the number of requests for that first slot
      */
-    record State(int asked, long askedFrom, int patience, int countdown, int questions) {}
+    record State(int asked, long askedFrom, int timeoutTicks, int countdown, int requestCount) {}
 
     /**
      * After this number of requests, a member that is known to have the slot has been asked, and possibly a second
      * member.
      */
-    private static final int QUESTIONS_IN_VAIN = 2;
+    private static final int UNANSWERED_REQUESTS_MAX = 2;
 
-    private final int patienceMin;
-    private final int patienceMax;
-    private int patience;
+    private final int timeoutTicksMin;
+    private final int timeoutTicksMax;
+    private int timeoutTicks;
     private int asked = -1;
     private long askedFrom;
     private int countdown;
-    private int questions;
+    private int requestCount;
 
-    Fetch(int patienceMin, int patienceMax) {
-        this.patienceMin = patienceMin;
-        this.patienceMax = patienceMax;
-        this.patience = patienceMin;
-        this.countdown = patienceMin;
+    Fetch(int timeoutTicksMin, int timeoutTicksMax) {
+        this.timeoutTicksMin = timeoutTicksMin;
+        this.timeoutTicksMax = timeoutTicksMax;
+        this.timeoutTicks = timeoutTicksMin;
+        this.countdown = timeoutTicksMin;
     }
 
     int asked() {
@@ -52,27 +52,27 @@ final class Fetch {
     }
 
     /** Returns whether the members that were asked for the first missing slot appear not to have it. */
-    boolean isInVain() {
-        return questions >= QUESTIONS_IN_VAIN;
+    boolean isUnanswered() {
+        return requestCount >= UNANSWERED_REQUESTS_MAX;
     }
 
     /** Resets the fetch when no slot is missing. */
-    void rest() {
+    void reset() {
         askedFrom = 0;
-        questions = 0;
-        patience = patienceMin;
-        countdown = patience;
+        requestCount = 0;
+        timeoutTicks = timeoutTicksMin;
+        countdown = timeoutTicks;
     }
 
     /** Advances by one tick, given the first missing slot, and returns whether it is time to request that slot. */
     boolean isDue(long next) {
         if (askedFrom != next) { // The fetch made progress, or this node has just started to lag.
             askedFrom = next;
-            questions = 0;
-            countdown = patience;
+            requestCount = 0;
+            countdown = timeoutTicks;
         }
         if (--countdown <= 0) {
-            countdown = patience;
+            countdown = timeoutTicks;
             return true;
         }
         return false;
@@ -81,16 +81,16 @@ final class Fetch {
     /** Records a request to a member for the range that starts at this slot. */
     void ask(int seat, long next) {
         asked = seat;
-        questions = Math.min(askedFrom == next ? questions + 1 : 1, QUESTIONS_IN_VAIN);
+        requestCount = Math.min(askedFrom == next ? requestCount + 1 : 1, UNANSWERED_REQUESTS_MAX);
         askedFrom = next;
-        countdown = patience;
+        countdown = timeoutTicks;
     }
 
     /** Records that another part of the response, which starts at this slot, is in flight. */
-    void goOn(long next) {
+    void expectNextPart(long next) {
         askedFrom = next;
-        questions = 1;
-        countdown = patience;
+        requestCount = 1;
+        countdown = timeoutTicks;
     }
 
     /**
@@ -98,18 +98,18 @@ final class Fetch {
      * passed.
      */
     void onRepeated() {
-        patience = Math.min(2 * patience, patienceMax);
+        timeoutTicks = Math.min(2 * timeoutTicks, timeoutTicksMax);
     }
 
     State state() {
-        return new State(asked, askedFrom, patience, countdown, questions);
+        return new State(asked, askedFrom, timeoutTicks, countdown, requestCount);
     }
 
     void restore(State state) {
         asked = state.asked();
         askedFrom = state.askedFrom();
-        patience = state.patience();
+        timeoutTicks = state.timeoutTicks();
         countdown = state.countdown();
-        questions = state.questions();
+        requestCount = state.requestCount();
     }
 }

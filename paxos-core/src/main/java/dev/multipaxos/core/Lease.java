@@ -34,21 +34,21 @@ final class Lease {
     private final Parameters parameters;
     private final Members members;
     private final Learner learner;
-    private final BySeat askedAt;
+    private final PerMember askedAt;
     private long now;
     private long grantMax;
     private Ballot grantedTo = Ballot.ZERO;
     private long grantedUntil;
     private long awaitedUntil;
     private long heldUntil = NEVER; // This is derived from askedAt and the electorate.
-    private @Nullable Electorate judged; // The electorate for which heldUntil was computed.
+    private @Nullable VoterSet cachedElectorate; // The electorate for which heldUntil was computed.
 
     Lease(int self, Parameters parameters, Members members, Learner learner) {
         this.self = self;
         this.parameters = parameters;
         this.members = members;
         this.learner = learner;
-        this.askedAt = new BySeat(members.seats(), NEVER);
+        this.askedAt = new PerMember(members.seats(), NEVER);
         drop();
     }
 
@@ -118,7 +118,7 @@ final class Lease {
             return; // This leader made no such request.
         }
         askedAt.raise(members.seatOf(from), askedNanos);
-        judged = null;
+        cachedElectorate = null;
     }
 
     /**
@@ -126,13 +126,13 @@ final class Lease {
      * until the remaining members are not a phase-1 quorum. The oldest grant among the removed members determines the
      * result.
      */
-    private long count(Electorate electorate) {
+    private long count(VoterSet voterSet) {
         if (wanted() == 0) {
             return NEVER;
         }
-        long others = electorate.seats() & ~members.bit(self);
+        long others = voterSet.seats() & ~members.bit(self);
         long oldest = askedAt.of(latestOf(others)); // If a quorum needs all members, it also needs this node.
-        while (electorate.isPhase1Quorum(others)) {
+        while (voterSet.isPhase1Quorum(others)) {
             int latest = latestOf(others);
             oldest = askedAt.of(latest);
             others &= ~(1L << latest);
@@ -156,10 +156,10 @@ final class Lease {
      * The result is computed for the current electorate, which may have just changed.
      */
     long heldUntil() {
-        Electorate electorate = members.of(learner.chosenUpTo() + 1);
-        if (!electorate.equals(judged)) {
-            judged = electorate;
-            heldUntil = count(electorate);
+        VoterSet voterSet = members.of(learner.chosenUpTo() + 1);
+        if (!voterSet.equals(cachedElectorate)) {
+            cachedElectorate = voterSet;
+            heldUntil = count(voterSet);
         }
         return heldUntil;
     }
@@ -167,13 +167,13 @@ final class Lease {
     /** Discards the grant from the member in this seat. */
     void forget(int seat) {
         askedAt.forget(seat);
-        judged = null;
+        cachedElectorate = null;
     }
 
     /** Discards all grants when this node stops leading. */
     void drop() {
         askedAt.forgetAll();
-        judged = null;
+        cachedElectorate = null;
     }
 
     State state() {
@@ -187,6 +187,6 @@ final class Lease {
         grantedUntil = state.grantedUntil();
         awaitedUntil = state.awaitedUntil();
         askedAt.restore(state.askedAt());
-        judged = null;
+        cachedElectorate = null;
     }
 }

@@ -21,7 +21,7 @@ final class Members {
      * @param readUpTo the last slot that was read
      * @param nodes the node in each seat
      * @param storages for each seat, the storage id of the last admitted message, or 0 if there was none
-     * @param patience for each seat of a non-member, the ticks for which it is retained without a message
+     * @param retentionTicks for each seat of a non-member, the ticks for which it is retained without a message
      * @param earlier earlier membership states that slots in memory may still need
      */
     record State(
@@ -29,30 +29,30 @@ final class Members {
             long readUpTo,
             List<Integer> nodes,
             List<Long> storages,
-            List<Long> patience,
+            List<Long> retentionTicks,
             List<Read> earlier)
             implements ReplicaState.Part {}
 
     /** The membership state before a slot that changed it. */
     record Read(long slot, Register register) {}
 
-    private static final Electorate NOBODY = new Electorate(0, new Quorums(1, 1, 1));
+    private static final VoterSet NO_VOTERS = new VoterSet(0, new Quorums(1, 1, 1));
 
     private final int self;
     private final long ownStorage;
     private final int alpha;
-    private final int guestTicks;
+    private final int nonMemberTicks;
     private final IntConsumer forget;
     private int[] nodes = new int[0]; // Indexed by seat.
     private long[] storages = new long[0]; // Indexed by seat.
-    private final BySeat patience;
+    private final PerMember retentionTicks;
 
     private Register register;
     private long readUpTo;
     // The membership states that slots in memory still need, oldest first.
     private final List<Read> earlier = new ArrayList<>();
-    private Electorate former = NOBODY; // These three fields are derived from the register.
-    private Electorate present = NOBODY;
+    private VoterSet former = NO_VOTERS; // These three fields are derived from the register.
+    private VoterSet present = NO_VOTERS;
     private long presentFrom;
 
     /**
@@ -67,35 +67,35 @@ final class Members {
         this.self = self;
         this.ownStorage = ownStorage;
         this.alpha = parameters.alpha();
-        this.guestTicks = 4 * parameters.electionTicks();
+        this.nonMemberTicks = 4 * parameters.electionTicks();
         this.forget = forget;
         this.register = register;
         this.readUpTo = readUpTo;
-        this.patience = new BySeat(0, 0);
+        this.retentionTicks = new PerMember(0, 0);
         follow(register);
         seatOfMember(self);
     }
 
-    private void follow(Register said) {
-        register = said;
-        Configuration before = said.former();
-        former = electorate(before == null ? said.members() : before);
-        present = before == null ? former : electorate(said.members());
-        presentFrom = before == null ? 0 : said.version() + alpha;
+    private void follow(Register newRegister) {
+        register = newRegister;
+        Configuration before = newRegister.former();
+        former = voterSet(before == null ? newRegister.members() : before);
+        present = before == null ? former : voterSet(newRegister.members());
+        presentFrom = before == null ? 0 : newRegister.version() + alpha;
         for (int seat = 0; seat < nodes.length; seat++) {
-            long named = said.storage(nodes[seat]);
+            long named = newRegister.storage(nodes[seat]);
             if (named != 0 && storages[seat] != 0 && storages[seat] != named) {
-                strike(seat); // The earlier messages came from a different storage.
+                resetSeat(seat); // The earlier messages came from a different storage.
             }
         }
     }
 
-    private Electorate electorate(Configuration configuration) {
+    private VoterSet voterSet(Configuration configuration) {
         long seats = 0;
         for (int i = 0; i < configuration.size(); i++) {
             seats |= 1L << seatOfMember(configuration.member(i));
         }
-        return new Electorate(seats, configuration.quorums(), configuration.zones(this::bit));
+        return new VoterSet(seats, configuration.quorums(), configuration.zones(this::bit));
     }
 
     // ---- seats
@@ -127,7 +127,7 @@ final class Members {
 
     /** Returns the seat of a node that must have one, assigning it if necessary. */
     private int seatOfMember(int node) {
-        int seat = seat(node, guestTicks);
+        int seat = seat(node, nonMemberTicks);
         if (seat < 0) {
             throw new IllegalStateException("node " + self + " cannot track node " + node + " in addition to "
                     + Arrays.toString(nodes) + ": the maximum is " + Configuration.MEMBERS_MAX + " nodes");
@@ -148,8 +148,8 @@ final class Members {
             nodes[seat] = node;
         }
         for (int other = 0; seat < 0 && other < nodes.length; other++) {
-            if (nodes[other] != self && !register.isMember(nodes[other]) && patience.of(other) <= ticks) {
-                strike(other);
+            if (nodes[other] != self && !register.isMember(nodes[other]) && retentionTicks.of(other) <= ticks) {
+                resetSeat(other);
                 nodes[other] = node;
                 seat = other;
             }
@@ -157,9 +157,9 @@ final class Members {
         return seat;
     }
 
-    private void strike(int seat) {
+    private void resetSeat(int seat) {
         storages[seat] = 0;
-        patience.forget(seat);
+        retentionTicks.forget(seat);
         forget.accept(seat);
     }
 
@@ -178,12 +178,12 @@ final class Members {
                 return false;
             }
             if (storages[seat] != 0) {
-                strike(seat);
+                resetSeat(seat);
             }
             storages[seat] = storage;
         }
         if (node != self && (needed() & 1L << seat) == 0) {
-            patience.set(seat, guestTicks);
+            retentionTicks.set(seat, nonMemberTicks);
         }
         return true;
     }
@@ -206,22 +206,22 @@ final class Members {
 
     void onTick() {
         for (int seat = 0; seat < nodes.length; seat++) {
-            if (patience.of(seat) > 0) {
-                patience.set(seat, patience.of(seat) - 1);
+            if (retentionTicks.of(seat) > 0) {
+                retentionTicks.set(seat, retentionTicks.of(seat) - 1);
             }
         }
     }
 
     /** Returns the non-members that were heard from recently. */
-    private long guests() {
-        return patience.atLeast(1) & ~needed();
+    private long recentNonMembers() {
+        return retentionTicks.atLeast(1) & ~needed();
     }
 
     /**
      * Returns the seats to which a leader reports the log's progress, so that those nodes know which slots to fetch.
      */
     long audience() {
-        return needed() | guests();
+        return needed() | recentNonMembers();
     }
 
     // ---- membership state from the log
@@ -234,21 +234,21 @@ final class Members {
     void read(long slot, Value value) {
         readUpTo = slot;
         if (value instanceof Value.Reconfigure || value instanceof Value.Settled) {
-            Register said = register.after(slot, value);
-            if (!said.equals(register)) {
+            Register newRegister = register.after(slot, value);
+            if (!newRegister.equals(register)) {
                 earlier.add(new Read(slot, register));
-                follow(said);
+                follow(newRegister);
             }
         }
     }
 
     /** Adopts the membership state of a snapshot that covers the slots up to this one. */
-    void install(long slot, @Nullable Register said) {
+    void install(long slot, @Nullable Register newRegister) {
         if (slot > readUpTo) {
             readUpTo = slot;
             earlier.clear();
-            if (said != null) {
-                follow(said);
+            if (newRegister != null) {
+                follow(newRegister);
             }
         }
     }
@@ -274,7 +274,7 @@ final class Members {
     }
 
     /** Returns the voters of a slot that is at most α after the last slot read. */
-    Electorate of(long slot) {
+    VoterSet of(long slot) {
         return slot < presentFrom ? former : present;
     }
 
@@ -286,7 +286,7 @@ final class Members {
     }
 
     /** Returns the newest electorate, which may not be in effect yet. */
-    Electorate latest() {
+    VoterSet latest() {
         return present;
     }
 
@@ -307,14 +307,14 @@ final class Members {
                 readUpTo,
                 Arrays.stream(nodes).boxed().toList(),
                 Arrays.stream(storages).boxed().toList(),
-                patience.toList(),
+                retentionTicks.toList(),
                 List.copyOf(earlier));
     }
 
     void restore(State state) {
         nodes = state.nodes().stream().mapToInt(Integer::intValue).toArray();
         storages = state.storages().stream().mapToLong(Long::longValue).toArray();
-        patience.restore(state.patience());
+        retentionTicks.restore(state.retentionTicks());
         readUpTo = state.readUpTo();
         earlier.addAll(state.earlier());
         follow(state.register());

@@ -40,9 +40,9 @@ public record Parameters(
      * The number of chunks per response. They total a few megabytes, which is less than a transport or a mailbox must
      * be able to buffer.
      */
-    private static final int CHUNKS_AT_ONCE = 8;
+    private static final int CHUNKS_PER_RESPONSE = 8;
 
-    private static final int CHUNK_BYTES_MAX = Integer.MAX_VALUE / CHUNKS_AT_ONCE;
+    private static final int CHUNK_BYTES_MAX = Integer.MAX_VALUE / CHUNKS_PER_RESPONSE;
 
     /** The size that each slot adds to a chunk besides its payload, so that no-ops also count. */
     static final int ENTRY_OVERHEAD_BYTES = 64;
@@ -192,7 +192,7 @@ public record Parameters(
 
     /** Returns the approximate maximum size of one response, across all its chunks. */
     int answerBytes() {
-        return CHUNKS_AT_ONCE * chunkBytes;
+        return CHUNKS_PER_RESPONSE * chunkBytes;
     }
 
     /** Returns the payload in memory above which a node stops accepting slots that can wait. */

@@ -24,7 +24,7 @@ final class Proposer {
      * @param slotIn the next unused slot
      * @param votes the voters of each pending slot, from the first slot that is not chosen to the last one in memory
      * @param resendBelow the pending slots below this one were already pending at the last retransmission
-     * @param saidUpTo the highest watermark sent to all members at this ballot
+     * @param announcedUpTo the highest watermark sent to all members at this ballot
      * @param releases the ballot that was given up in favor of this one
      */
     record State(
@@ -33,7 +33,7 @@ final class Proposer {
             long slotIn,
             List<Long> votes,
             long resendBelow,
-            long saidUpTo,
+            long announcedUpTo,
             Ballot releases)
             implements ReplicaState.Part {
         static final State IDLE = new State(Ballot.ZERO, null, 0, List.of(), 0, 0, Ballot.ZERO);
@@ -65,7 +65,7 @@ final class Proposer {
     private long slotIn;
     private long resendBelow;
     private long bytesInFlight; // The payload of the slots that are pending at this ballot.
-    private long saidUpTo; // The highest watermark sent to all members at this ballot.
+    private long announcedUpTo; // The highest watermark sent to all members at this ballot.
     private long invited; // The seats of the nodes that are to become members.
     private Ballot releases = Ballot.ZERO; // The ballot that was given up in favor of this one.
     private boolean closed; // If true, no new values are proposed.
@@ -99,7 +99,7 @@ final class Proposer {
         recovery = new Recovery(members.seats(), learner.chosenUpTo() + 1);
         slotIn = learner.chosenUpTo() + 1;
         resendBelow = slotIn;
-        saidUpTo = 0;
+        announcedUpTo = 0;
         bytesInFlight = 0;
         askForPromises(effects);
     }
@@ -154,7 +154,7 @@ final class Proposer {
         recovery = null;
         slotIn = 0;
         resendBelow = 0;
-        saidUpTo = 0;
+        announcedUpTo = 0;
         bytesInFlight = 0;
     }
 
@@ -317,7 +317,7 @@ final class Proposer {
         for (long left = audience(); left != 0; left &= left - 1) {
             sendTo(members.node(Long.numberOfTrailingZeros(left)), accept, effects);
         }
-        saidUpTo = accept.chosenUpTo();
+        announcedUpTo = accept.chosenUpTo();
     }
 
     private void sendTo(int node, Accept accept, Effects effects) {
@@ -392,12 +392,12 @@ final class Proposer {
      * send it. While much data is in flight, the watermark waits for the next proposal or for that data to be chosen,
      * one of which happens within a round trip.
      */
-    boolean takeUnsaidWatermark() {
+    boolean takeUnannouncedWatermark() {
         if (bytesInFlight >= BUSY_BYTES) {
             return false;
         }
-        boolean unsaid = saidUpTo < learner.chosenUpTo();
-        saidUpTo = learner.chosenUpTo();
+        boolean unsaid = announcedUpTo < learner.chosenUpTo();
+        announcedUpTo = learner.chosenUpTo();
         return unsaid;
     }
 
@@ -409,7 +409,7 @@ final class Proposer {
         for (long slot = learner.chosenUpTo() + 1; slot < slotIn && slot <= log.top(); slot++) {
             open.add(log.isVotedAt(slot, ballot) ? votes[at(slot)] : 0L);
         }
-        return new State(ballot, recovery.state(), slotIn, open, resendBelow, saidUpTo, releases);
+        return new State(ballot, recovery.state(), slotIn, open, resendBelow, announcedUpTo, releases);
     }
 
     void restore(State state) {
@@ -417,7 +417,7 @@ final class Proposer {
         recovery = state.recovery() == null ? null : new Recovery(state.recovery());
         slotIn = state.slotIn();
         resendBelow = state.resendBelow();
-        saidUpTo = state.saidUpTo();
+        announcedUpTo = state.announcedUpTo();
         releases = state.releases();
         for (int i = 0; i < state.votes().size(); i++) {
             votes[at(learner.chosenUpTo() + 1 + i)] = state.votes().get(i);

@@ -31,7 +31,7 @@ final class QuorumReads {
      * @param upTo the highest slot that any of them has seen; the reads run after it
      * @param ticks the ticks left until the round times out
      */
-    record Round(long number, List<Long> reads, Electorate asked, long answered, long upTo, int ticks) {
+    record Round(long number, List<Long> reads, VoterSet asked, long answered, long upTo, int ticks) {
 
         boolean isAnswered() {
             return asked.isPhase1Quorum(answered);
@@ -64,7 +64,7 @@ final class QuorumReads {
     record State(List<Long> waiting, List<Round> asking, long begun) implements ReplicaState.Part {}
 
     private final int self;
-    private final int patienceTicks;
+    private final int timeoutTicks;
     private final Members members;
     private final ReplicatedLog log;
     private final Learner learner;
@@ -74,7 +74,7 @@ final class QuorumReads {
 
     QuorumReads(int self, Parameters parameters, Members members, ReplicatedLog log, Learner learner) {
         this.self = self;
-        this.patienceTicks = Math.max(parameters.heartbeatTicks(), parameters.electionTicks() / 2) + 1;
+        this.timeoutTicks = Math.max(parameters.heartbeatTicks(), parameters.electionTicks() / 2) + 1;
         this.members = members;
         this.log = log;
         this.learner = learner;
@@ -91,7 +91,7 @@ final class QuorumReads {
     /** Starts a round for the waiting reads, and releases the reads whose round is complete. */
     void endTurn(Effects effects) {
         if (!waiting.isEmpty() && asking.size() < ROUNDS_MAX) {
-            asking.add(ask(waiting, patienceTicks, effects));
+            asking.add(ask(waiting, timeoutTicks, effects));
             waiting = new ArrayList<>();
         }
         for (ListIterator<Round> each = asking.listIterator(); each.hasNext(); ) {
@@ -112,7 +112,7 @@ final class QuorumReads {
      */
     private Round ask(List<Long> reads, int ticks, Effects effects) {
         long from = learner.handedOut();
-        Electorate deciders = members.of(from + 1);
+        VoterSet deciders = members.of(from + 1);
         long own = members.decides(from + 1) ? members.bit(self) & deciders.seats() : 0;
         begun = Math.max(begun + 1, reads.get(reads.size() - 1));
         Round round = new Round(begun, reads, deciders, 0, from, ticks);
@@ -131,9 +131,9 @@ final class QuorumReads {
         return Math.max(log.top(), learner.chosenUpTo());
     }
 
-    void onQuestion(int from, QuorumRead question, Effects effects) {
+    void onRequest(int from, QuorumRead request, Effects effects) {
         if (knowsAll()) {
-            effects.send(from, new QuorumReadReply(question.round(), seen()));
+            effects.send(from, new QuorumReadReply(request.round(), seen()));
         }
     }
 

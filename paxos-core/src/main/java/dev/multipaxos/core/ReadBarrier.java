@@ -25,9 +25,9 @@ final class ReadBarrier {
      * @param number the number of the round within this ballot
      * @param noted the end of the chosen prefix when the round began
      * @param reads the tokens of the reads that the round serves
-     * @param judges the voters of the next slot at that time; only they can confirm that this node was still the leader
+     * @param voterSet the voters of the next slot at that time; only they can confirm that this node was still the leader
      */
-    record Round(long number, long noted, List<Long> reads, Electorate judges) {}
+    record Round(long number, long noted, List<Long> reads, VoterSet voterSet) {}
 
     /**
      * The complete state, as a value.
@@ -45,12 +45,12 @@ final class ReadBarrier {
     private List<Long> waiting = new ArrayList<>();
     private final ArrayDeque<Round> asking = new ArrayDeque<>();
     private long begun;
-    private final BySeat confirmed;
+    private final PerMember confirmed;
 
     ReadBarrier(int self, Members members) {
         this.self = self;
         this.members = members;
-        this.confirmed = new BySeat(members.seats(), 0);
+        this.confirmed = new PerMember(members.seats(), 0);
     }
 
     void onRead(long token) {
@@ -90,7 +90,7 @@ final class ReadBarrier {
         confirmed.raise(members.seatOf(node), round);
         while (!asking.isEmpty()
                 && asking.getFirst()
-                        .judges()
+                        .voterSet()
                         .isPhase2Quorum(confirmed.atLeast(asking.getFirst().number()))) {
             Round over = asking.removeFirst();
             over.reads().forEach(token -> effects.readReady(token, over.noted()));
@@ -120,7 +120,7 @@ final class ReadBarrier {
                 List.copyOf(waiting),
                 asking.stream()
                         .map(round ->
-                                new Round(round.number(), round.noted(), List.copyOf(round.reads()), round.judges()))
+                                new Round(round.number(), round.noted(), List.copyOf(round.reads()), round.voterSet()))
                         .toList(),
                 begun,
                 confirmed.toList());

@@ -18,14 +18,14 @@ final class Reconfiguration {
      * @param unable the nodes that currently cannot store values
      * @param proposedIn the slot in which the change was proposed at this ballot, or 0
      * @param settledIn the slot in which settling the last change was proposed at this ballot, or 0
-     * @param patience for each seat, the remaining ticks for which its last response counts as recent
+     * @param responseTicks for each seat, the remaining ticks for which its last response counts as recent
      */
     record State(
             Value.@Nullable Reconfigure wanted,
             List<Integer> unable,
             long proposedIn,
             long settledIn,
-            List<Long> patience)
+            List<Long> responseTicks)
             implements ReplicaState.Part {}
 
     private final int self;
@@ -35,7 +35,7 @@ final class Reconfiguration {
     private final Proposer proposer;
     private final CatchUp catchUp;
     private final Compaction compaction;
-    private final BySeat patience = new BySeat(0, 0);
+    private final PerMember responseTicks = new PerMember(0, 0);
     private Value.@Nullable Reconfigure wanted;
     private List<Integer> unable = List.of();
     private long proposedIn;
@@ -64,7 +64,7 @@ final class Reconfiguration {
         if (change == null || !change.equals(wanted)) {
             wanted = change;
             proposedIn = 0;
-            patience.forgetAll();
+            responseTicks.forgetAll();
         }
         if (change == null) {
             proposer.invite(0);
@@ -85,22 +85,22 @@ final class Reconfiguration {
     /** Records that a node has responded to this leader. */
     void hear(int node) {
         if (wanted != null) {
-            patience.set(members.seatOf(node), parameters.electionTicks());
+            responseTicks.set(members.seatOf(node), parameters.electionTicks());
         }
     }
 
     void forget(int seat) {
-        patience.forget(seat);
+        responseTicks.forget(seat);
     }
 
     void onTick() {
         for (int seat = 0; wanted != null && seat < members.seats(); seat++) {
-            patience.set(seat, Math.max(0, patience.of(seat) - 1));
+            responseTicks.set(seat, Math.max(0, responseTicks.of(seat) - 1));
         }
     }
 
     /** Returns whether this leader was removed and the remaining members no longer need it. */
-    boolean isDismissed() {
+    boolean isRemovedLeader() {
         return members.register().isSettled() && !members.register().isMember(self);
     }
 
@@ -174,7 +174,7 @@ final class Reconfiguration {
             boolean isNew = !members.register().members().contains(voter.node());
             boolean answers = seat >= 0
                     && !unable.contains(voter.node())
-                    && (patience.of(seat) > 0 || voter.node() == self)
+                    && (responseTicks.of(seat) > 0 || voter.node() == self)
                     && (proposer.answered() & 1L << seat) != 0
                     && (voter.storage() == 0 || members.storage(voter.node()) == voter.storage());
             long behind = isNew && answers ? learner.chosenUpTo() - catchUp.knownOf(seat) : 0;
@@ -184,7 +184,7 @@ final class Reconfiguration {
             ready |= answers ? 1L << seat : 0;
             silent = answers || silent != null ? silent : new Awaited(voter.node(), 0);
         }
-        Electorate next = new Electorate(
+        VoterSet next = new VoterSet(
                 seats(change), change.members().quorums(), change.members().zones(members::bit));
         return next.isPhase1Quorum(ready) && next.isPhase2Quorum(ready) ? null : silent;
     }
@@ -196,7 +196,7 @@ final class Reconfiguration {
     }
 
     State state() {
-        return new State(wanted, unable, proposedIn, settledIn, patience.toList());
+        return new State(wanted, unable, proposedIn, settledIn, responseTicks.toList());
     }
 
     void restore(State state) {
@@ -204,7 +204,7 @@ final class Reconfiguration {
         unable = state.unable();
         proposedIn = state.proposedIn();
         settledIn = state.settledIn();
-        patience.restore(state.patience());
+        responseTicks.restore(state.responseTicks());
         if (wanted != null) {
             proposer.invite(seats(wanted));
         }

@@ -36,7 +36,7 @@ final class Recovery {
     private SlotRanges[] covered; // This array and the following arrays are indexed by seat.
     private long[] chosenUpTo;
     private UnknownSlots[] unknown;
-    private SlotRanges[] told; // The slots that were covered or reported as lost.
+    private SlotRanges[] reportedSlots; // The slots that were covered or reported as lost.
     private final TreeMap<Long, Entry> merged = new TreeMap<>();
     private long complete; // The seats whose response has no gap.
     private long top;
@@ -46,18 +46,18 @@ final class Recovery {
         this.covered = new SlotRanges[0];
         this.chosenUpTo = new long[0];
         this.unknown = new UnknownSlots[0];
-        this.told = new SlotRanges[0];
+        this.reportedSlots = new SlotRanges[0];
         this.top = fromSlot - 1;
-        makeRoom(seats);
+        ensureSeats(seats);
     }
 
-    private void makeRoom(int seats) {
+    private void ensureSeats(int seats) {
         int before = covered.length;
         if (seats > before) {
             covered = Arrays.copyOf(covered, seats);
             chosenUpTo = Arrays.copyOf(chosenUpTo, seats);
             unknown = Arrays.copyOf(unknown, seats);
-            told = Arrays.copyOf(told, seats);
+            reportedSlots = Arrays.copyOf(reportedSlots, seats);
             for (int seat = before; seat < seats; seat++) {
                 forget(seat);
             }
@@ -70,7 +70,7 @@ final class Recovery {
             covered[seat] = SlotRanges.EMPTY;
             chosenUpTo[seat] = 0;
             unknown[seat] = UnknownSlots.NONE;
-            told[seat] = SlotRanges.EMPTY;
+            reportedSlots[seat] = SlotRanges.EMPTY;
             complete &= ~(1L << seat);
         }
     }
@@ -82,8 +82,8 @@ final class Recovery {
             covered[i] = state.covered().get(i);
             chosenUpTo[i] = state.chosenUpTo().get(i);
             unknown[i] = new UnknownSlots(state.unknown().get(i));
-            told[i] = covered[i];
-            unknown[i].ranges().forEach(lost -> noteTold(seat, lost.first(), lost.last()));
+            reportedSlots[i] = covered[i];
+            unknown[i].ranges().forEach(lost -> addReported(seat, lost.first(), lost.last()));
             noteComplete(i);
         }
         state.merged().forEach(entry -> merged.put(entry.slot(), entry));
@@ -113,23 +113,23 @@ final class Recovery {
         if (message.fromSlot() != fromSlot) {
             return false;
         }
-        makeRoom(seat + 1);
-        SlotRanges before = told[seat];
+        ensureSeats(seat + 1);
+        SlotRanges before = reportedSlots[seat];
         for (Entry entry : message.entries()) {
             merged.merge(entry.slot(), entry, Recovery::higher);
             top = Math.max(top, entry.slot());
         }
         for (Unknown lost : message.unknown()) {
             unknown[seat] = unknown[seat].with(lost);
-            noteTold(seat, lost.first(), lost.last());
+            addReported(seat, lost.first(), lost.last());
             top = Math.max(top, lost.last()); // The acceptor may have voted in these slots.
         }
         covered[seat] = covered[seat].with(message.coveredFrom(), message.coveredTo());
-        noteTold(seat, message.coveredFrom(), message.coveredTo());
+        addReported(seat, message.coveredFrom(), message.coveredTo());
         chosenUpTo[seat] = Math.max(chosenUpTo[seat], Math.max(message.chosenUpTo(), message.clearedUpTo()));
         top = Math.max(top, chosenUpTo[seat]);
         noteComplete(seat);
-        return !told[seat].equals(before);
+        return !reportedSlots[seat].equals(before);
     }
 
     /** Records that another message has reported this slot as chosen. */
@@ -150,10 +150,10 @@ final class Recovery {
 
     /** Returns the first slot that is missing from a seat's incomplete response. */
     long resumeAt(int seat) {
-        if (seat >= told.length) {
+        if (seat >= reportedSlots.length) {
             return fromSlot;
         }
-        long slot = told[seat].lastFrom(firstOpen(seat)) + 1;
+        long slot = reportedSlots[seat].lastFrom(firstOpen(seat)) + 1;
         return slot == firstOpen(seat) ? fromSlot : slot;
     }
 
@@ -165,12 +165,12 @@ final class Recovery {
         return Math.max(fromSlot, chosenUpTo[seat] + 1);
     }
 
-    private void noteTold(int seat, long first, long last) {
-        told[seat] = told[seat].with(first, last);
+    private void addReported(int seat, long first, long last) {
+        reportedSlots[seat] = reportedSlots[seat].with(first, last);
     }
 
     private void noteComplete(int seat) {
-        if (told[seat].containsAll(firstOpen(seat), Long.MAX_VALUE)) {
+        if (reportedSlots[seat].containsAll(firstOpen(seat), Long.MAX_VALUE)) {
             complete |= 1L << seat;
         }
     }
@@ -199,14 +199,14 @@ final class Recovery {
      * it. A member that has lost its records of a slot counts for that slot only if another member reported an entry
      * that no lost vote could supersede.
      */
-    boolean decides(long slot, Electorate electorate) {
+    boolean decides(long slot, VoterSet voterSet) {
         long votes = 0;
         for (int i = 0; i < chosenUpTo.length; i++) {
             if ((complete & 1L << i) != 0 && chosenUpTo[i] < slot && knows(i, slot)) {
                 votes |= 1L << i;
             }
         }
-        return electorate.isPhase1Quorum(votes);
+        return voterSet.isPhase1Quorum(votes);
     }
 
     private boolean knows(int seat, long slot) {

@@ -30,7 +30,7 @@ public final class Replay {
     private Ballot promised = Ballot.ZERO;
     private long executed;
     private long base; // The end of the chosen prefix. It exceeds executed once a value is missing.
-    private long excused; // Values up to this slot may be missing, because a snapshot covered them.
+    private long snapshotCovered; // Values up to this slot may be missing, because a snapshot covered them.
     private SlotRanges lost = SlotRanges.EMPTY;
     private UnknownSlots unknown = UnknownSlots.NONE;
     private @Nullable Register register; // The membership state as of the executed slot.
@@ -68,7 +68,7 @@ public final class Replay {
         this.executed = executed;
         this.register = register;
         this.base = executed;
-        this.excused = trimmedUpTo;
+        this.snapshotCovered = trimmedUpTo;
         this.execute = execute;
     }
 
@@ -89,7 +89,7 @@ public final class Replay {
         } else if (record instanceof Record.ChosenUpTo prefix) {
             onChosenUpTo(prefix.slot());
         } else if (record instanceof Record.Installed snapshot) {
-            excused = Math.max(excused, snapshot.slot());
+            snapshotCovered = Math.max(snapshotCovered, snapshot.slot());
             forgetVotesUpTo(snapshot.slot());
             onChosenUpTo(snapshot.slot());
         }
@@ -102,11 +102,11 @@ public final class Replay {
      *
      * @param slotFrom the first slot that the lost records may have affected; 0 if they affected none
      * @param slotTo the last slot that they may have affected; 0 if they affected none
-     * @param promisedBehind the ballot that was promised after the lost records
+     * @param promisedAfter the ballot that was promised after the lost records
      */
-    public void damaged(long slotFrom, long slotTo, Ballot promisedBehind) {
-        promised = promised.max(promisedBehind);
-        forgetVotesUpTo(excused); // The record of an installed snapshot may be among the lost records.
+    public void damaged(long slotFrom, long slotTo, Ballot promisedAfter) {
+        promised = promised.max(promisedAfter);
+        forgetVotesUpTo(snapshotCovered); // The record of an installed snapshot may be among the lost records.
         if (slotTo == 0) {
             return;
         }
@@ -172,9 +172,9 @@ public final class Replay {
     /** Skips chosen slots whose values are missing. A range that a snapshot covered is skipped in one step. */
     private long endOfHole(long chosenUpTo) {
         long first = base + 1;
-        if (first <= excused) {
+        if (first <= snapshotCovered) {
             Long held = entries.ceilingKey(first);
-            long last = held == null ? excused : Math.min(excused, held - 1);
+            long last = held == null ? snapshotCovered : Math.min(snapshotCovered, held - 1);
             return Math.min(chosenUpTo, last);
         }
         if (lost.containsAll(first, first)) {
@@ -190,7 +190,7 @@ public final class Replay {
      * @return the replica's initial state; all slots up to its {@code executed} have been executed
      */
     public Durable finish() {
-        onChosenUpTo(excused);
+        onChosenUpTo(snapshotCovered);
         return new Durable(
                 promised,
                 executed,

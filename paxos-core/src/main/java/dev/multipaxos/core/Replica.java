@@ -43,7 +43,7 @@ public final class Replica {
     private final CatchUp catchUp;
     private final Compaction compaction;
     private final Reconfiguration reconfiguration;
-    private final HandingOver handingOver;
+    private final LeadershipTransfer leadershipTransfer;
     private final Campaign campaign;
     private final Message.Handler receiver = new Receiver();
 
@@ -93,7 +93,7 @@ public final class Replica {
         lease = new Lease(self, parameters, members, learner);
         catchUp = new CatchUp(self, parameters, members, log, learner);
         reconfiguration = new Reconfiguration(self, parameters, members, learner, proposer, catchUp, compaction);
-        handingOver = new HandingOver(self, parameters, members, learner, proposer, election, catchUp);
+        leadershipTransfer = new LeadershipTransfer(self, parameters, members, learner, proposer, election, catchUp);
         campaign = new Campaign(
                 self,
                 members,
@@ -106,7 +106,7 @@ public final class Replica {
                 catchUp,
                 compaction,
                 reconfiguration,
-                handingOver);
+                leadershipTransfer);
         log.restoreUnknown(new UnknownSlots(restored.unknown()));
         restored.entries().forEach(entry -> log.restore(entry, entry.slot() <= restored.chosenUpTo()));
         election.see(restored.promised());
@@ -165,8 +165,8 @@ public final class Replica {
         if (memory.reconfiguration() instanceof Reconfiguration.State reconfiguration) {
             replica.reconfiguration.restore(reconfiguration);
         }
-        if (memory.handingOver() instanceof HandingOver.State handingOver) {
-            replica.handingOver.restore(handingOver);
+        if (memory.handingOver() instanceof LeadershipTransfer.State handingOver) {
+            replica.leadershipTransfer.restore(handingOver);
         }
         if (memory.quorumReads() instanceof QuorumReads.State quorumReads) {
             replica.quorumReads.restore(quorumReads);
@@ -203,7 +203,7 @@ public final class Replica {
                         lease.state(),
                         members.state(),
                         reconfiguration.state(),
-                        handingOver.isUnderWay() ? handingOver.state() : null,
+                        leadershipTransfer.isInProgress() ? leadershipTransfer.state() : null,
                         quorumReads.isIdle() ? null : quorumReads.state()));
     }
 
@@ -261,7 +261,7 @@ public final class Replica {
             onChange(change);
         } else if (input instanceof Input.HandOver wanted) {
             if (election.phase() == Election.Phase.LEADING) {
-                handingOver.begin(wanted.to(), wanted.except());
+                leadershipTransfer.begin(wanted.to(), wanted.except());
             }
         } else if (input instanceof Input.Now time) {
             lease.onNow(time.nanos());
@@ -297,7 +297,7 @@ public final class Replica {
         } else {
             quorumReads.refuseAll(effects);
             boolean round = proposer.isRecovered() && reads.begin(learner.chosenUpTo(), effects);
-            if (proposer.takeUnsaidWatermark() || round) {
+            if (proposer.takeUnannouncedWatermark() || round) {
                 campaign.sendHeartbeats(effects);
             }
             campaign.handOver(effects);
@@ -334,7 +334,7 @@ public final class Replica {
         learner.install(upTo, effects);
         compaction.install(upTo);
         learner.advance(effects); // Later slots may already be chosen.
-        catchUp.onRoom(effects);
+        catchUp.onCapacityFreed(effects);
         proposer.recountBytesInFlight();
         campaign.prepareIfPreVoted(effects);
     }
@@ -367,7 +367,7 @@ public final class Replica {
         public void onPrepare(int from, Prepare message, Effects effects) {
             if (!message.releases().equals(Ballot.ZERO)) {
                 lease.release(message.releases());
-                election.seeWanted(message.ballot());
+                election.seeTransferBallot(message.ballot());
             }
             // A late request is rejected regardless of any lease.
             boolean late = message.ballot().isBelow(acceptor.promised());
@@ -494,7 +494,7 @@ public final class Replica {
             } else if (from == self) {
                 compaction.drop();
             }
-            catchUp.onRoom(effects);
+            catchUp.onCapacityFreed(effects);
         }
 
         @Override
@@ -532,7 +532,7 @@ public final class Replica {
 
         @Override
         public void onQuorumRead(int from, QuorumRead message, Effects effects) {
-            quorumReads.onQuestion(from, message, effects);
+            quorumReads.onRequest(from, message, effects);
         }
 
         @Override
@@ -597,7 +597,7 @@ public final class Replica {
 
     /** {@return whether this node is transferring its leadership, and therefore accepts no new values} */
     public boolean isHandingOver() {
-        return isLeader() && handingOver.isUnderWay();
+        return isLeader() && leadershipTransfer.isInProgress();
     }
 
     /** {@return how many {@link Input.Propose} inputs this node accepts now; 0 unless it is the leader} */
@@ -626,7 +626,7 @@ public final class Replica {
      */
     public boolean isAtRest() {
         boolean isDone = isLeader()
-                ? proposer.isRecovered() && slotsInFlight() == 0 && !handingOver.isUnderWay()
+                ? proposer.isRecovered() && slotsInFlight() == 0 && !leadershipTransfer.isInProgress()
                 : election.phase() == Election.Phase.FOLLOWING;
         return isDone
                 && slotOut() > knownUpTo()

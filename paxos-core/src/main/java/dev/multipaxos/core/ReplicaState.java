@@ -146,6 +146,6 @@ public record ReplicaState(Durable durable, Volatile memory) {
                     Lease.State,
                     Members.State,
                     Reconfiguration.State,
-                    HandingOver.State,
+                    LeadershipTransfer.State,
                     QuorumReads.State {}
 }

@@ -1,7 +1,7 @@
 package dev.multipaxos.operator;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.BackupHeader.Encryption;
+import dev.multipaxos.wire.stored.BackupHeader.Encryption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package dev.multipaxos.operator;
 
-import dev.multipaxos.wire.BackupHeader;
+import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Log files may overlap, and after a crash a log file may end in the middle of a part.
  */
 record BackupDirectory(Path place) {
-    private static final String ENDING = ".paxos";
+    private static final String EXTENSION = ".paxos";
 
     Path backup(long slot) {
         return place.resolve(name("backup-", slot));
@@ -30,7 +30,7 @@ record BackupDirectory(Path place) {
     }
 
     private static String name(String kind, long slot) {
-        return kind + String.format(Locale.ROOT, "%019d", slot) + ENDING;
+        return kind + String.format(Locale.ROOT, "%019d", slot) + EXTENSION;
     }
 
     /** {@return the slot in a file's name, or 0 if the name has none} This works even if the file is corrupt. */
@@ -54,7 +54,7 @@ record BackupDirectory(Path place) {
         try (Stream<Path> all = Files.list(place)) {
             return all.filter(file -> {
                         String name = file.getFileName().toString();
-                        return name.startsWith(prefix) && name.endsWith(ENDING);
+                        return name.startsWith(prefix) && name.endsWith(EXTENSION);
                     })
                     .sorted()
                     .toList();

@@ -2,9 +2,9 @@ package dev.multipaxos.operator;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
-import dev.multipaxos.wire.BackupHeader;
-import dev.multipaxos.wire.LogPart;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.BackupHeader;
+import dev.multipaxos.wire.stored.LogPart;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;

@@ -1,7 +1,7 @@
 package dev.multipaxos.operator;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.BackupHeader;
+import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,6 +1,6 @@
 package dev.multipaxos.operator;
 
-import dev.multipaxos.wire.BackupHeader;
+import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;

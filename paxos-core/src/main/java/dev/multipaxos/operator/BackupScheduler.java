@@ -1,6 +1,6 @@
 package dev.multipaxos.operator;
 
-import dev.multipaxos.wire.BackupHeader;
+import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +60,7 @@ final class BackupScheduler implements AutoCloseable {
         } else if (task != null && task.isDone()) {
             try {
                 return result(task);
-            } catch (SnapshotCopy.BrokenOff e) {
+            } catch (SnapshotCopy.CopyAborted e) {
                 listener.event("WARNING: the periodic backup failed and is retried in a minute: " + e.getMessage());
                 retryNanos = System.nanoTime() + RETRY_NANOS;
             }
@@ -84,7 +84,7 @@ final class BackupScheduler implements AutoCloseable {
             throw Waits.interrupted();
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
-            throw new SnapshotCopy.BrokenOff(String.valueOf((cause == null ? e : cause).getMessage()), e);
+            throw new SnapshotCopy.CopyAborted(String.valueOf((cause == null ? e : cause).getMessage()), e);
         }
     }
 

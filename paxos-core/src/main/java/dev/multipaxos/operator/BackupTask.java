@@ -4,7 +4,7 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
 import dev.multipaxos.operator.SnapshotCopy.Source;
-import dev.multipaxos.wire.BackupHeader;
+import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
@@ -83,7 +83,7 @@ final class BackupTask {
                         header,
                         new BackupResult(
                                 header.slot(), source.member(), source.isStale(), key == null ? "" : key.id()));
-            } catch (PaxosException.Unavailable | SnapshotCopy.BrokenOff e) {
+            } catch (PaxosException.Unavailable | SnapshotCopy.CopyAborted e) {
                 if (file != null) {
                     file.truncate(0);
                 } else if (copy.hasWritten()) {

@@ -1,7 +1,7 @@
 package dev.multipaxos.operator;
 
 import dev.multipaxos.operator.BackupReport.Slots;
-import dev.multipaxos.wire.BackupHeader;
+import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,7 +83,7 @@ final class BackupVerifier {
         if (header != null && slots != null) {
             (isLog ? logs : backups).add(check);
             if (header.isStale()) {
-                notes.add(BackupPast.staleWarning(file));
+                notes.add(BackupSource.staleWarning(file));
             }
             exposed += header.keyId().isEmpty() && PrivateFiles.isReadableByOthers(file) ? 1 : 0;
         }
@@ -94,11 +94,11 @@ final class BackupVerifier {
         FileCheck newest = backups.get(backups.size() - 1);
         for (List<FileCheck> checks : List.of(backups, logs)) {
             checks.removeIf(check -> {
-                String mismatch = BackupPast.mismatch(check.file(), check.requireHeader(), newest.requireHeader());
+                String mismatch = BackupSource.mismatch(check.file(), check.requireHeader(), newest.requireHeader());
                 return !mismatch.isEmpty() && problems.add(mismatch);
             });
         }
-        String unproven = BackupPast.progressProblem(directory, progress, newest.requireHeader());
+        String unproven = BackupSource.progressProblem(directory, progress, newest.requireHeader());
         if (!unproven.isEmpty() && !problems.contains(unproven)) {
             problems.add(unproven);
         } else if (progress == null) {

@@ -3,11 +3,11 @@ package dev.multipaxos.operator;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
-import dev.multipaxos.wire.BackupHeader;
-import dev.multipaxos.wire.ClientMessage.Description;
+import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
-import dev.multipaxos.wire.FoundingRecordCodec;
 import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.wire.client.ClientMessage.Description;
+import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -235,7 +235,7 @@ final class ClusterProbe {
         }
 
         private boolean isOfThisCluster(String address, Description description) {
-            long id = FoundingRecordCodec.clusterId(description.foundingRecord());
+            long id = BootstrapConfigCodec.clusterId(description.foundingRecord());
             if (cluster == MemberRequests.ANY_CLUSTER) {
                 cluster = id;
                 expected = address;

@@ -1,7 +1,7 @@
 package dev.multipaxos.operator;
 
-import dev.multipaxos.wire.BackupHeader;
-import dev.multipaxos.wire.SnapshotCodec;
+import dev.multipaxos.wire.stored.BackupHeader;
+import dev.multipaxos.wire.stored.SnapshotCodec;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;

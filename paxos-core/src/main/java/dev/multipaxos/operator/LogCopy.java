@@ -4,9 +4,9 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.retry.Backoff;
-import dev.multipaxos.wire.BackupHeader;
-import dev.multipaxos.wire.ClientMessage.Operated;
-import dev.multipaxos.wire.LogPart;
+import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.stored.BackupHeader;
+import dev.multipaxos.wire.stored.LogPart;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -183,7 +183,7 @@ final class LogCopy {
                     lag.report();
                     step();
                     failures = 0;
-                } catch (PaxosException.Unavailable | SnapshotCopy.BrokenOff e) {
+                } catch (PaxosException.Unavailable | SnapshotCopy.CopyAborted e) {
                     lag.failed(String.valueOf(e.getMessage()));
                     source.abandon();
                     lag.report();
@@ -279,7 +279,7 @@ final class LogCopy {
         }
         List<Record.Chosen> slots = LogPart.decode(part);
         if (slots.get(0).slot() != next) {
-            throw new SnapshotCopy.BrokenOff(
+            throw new SnapshotCopy.CopyAborted(
                     source.address() + " sent slot " + slots.get(0).slot() + " instead of slot " + next, null);
         }
         BackupOutput to = log;

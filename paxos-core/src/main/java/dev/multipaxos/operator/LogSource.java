@@ -2,10 +2,10 @@ package dev.multipaxos.operator;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
-import dev.multipaxos.wire.ClientMessage.Operate;
-import dev.multipaxos.wire.ClientMessage.Operated;
-import dev.multipaxos.wire.ClientMessage.Status;
-import dev.multipaxos.wire.ClientMessage.Task;
+import dev.multipaxos.wire.client.ClientMessage.Operate;
+import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

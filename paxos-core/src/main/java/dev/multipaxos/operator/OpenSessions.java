@@ -8,8 +8,8 @@ import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.SnapshotCodec;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ import java.util.List;
  * because commands of an unknown session have no effect. The restored log therefore closes them at its end, which also
  * notifies the state machine.
  */
-final class OpenSessions implements Past.Visitor {
+final class OpenSessions implements RestoreSource.Visitor {
     /** The maximum number of sessions that one slot closes. */
     private static final int ENDED_PER_SLOT = 1_000;
 

@@ -6,10 +6,10 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.ClientMessage.Operate;
-import dev.multipaxos.wire.ClientMessage.Operated;
-import dev.multipaxos.wire.ClientMessage.Status;
-import dev.multipaxos.wire.ClientMessage.Task;
+import dev.multipaxos.wire.client.ClientMessage.Operate;
+import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.ClientMessage.Task;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -67,7 +67,7 @@ public final class Operator implements AutoCloseable {
      * @throws IOException if the transport cannot be started
      */
     public static Operator start(Transport transport, int group, Limits limits) throws IOException {
-        transport.start("127.0.0.1:0", limits.frameBytes(), new Nobody());
+        transport.start("127.0.0.1:0", limits.frameBytes(), new RejectAllReceiver());
         return new Operator(transport, group, TIMEOUT, SNAPSHOT_TIMEOUT);
     }
 
@@ -350,7 +350,7 @@ public final class Operator implements AutoCloseable {
     }
 
     /** Rejects all incoming connections. */
-    private static final class Nobody implements Transport.Receiver {
+    private static final class RejectAllReceiver implements Transport.Receiver {
         @Override
         public Bytes hello(int node) {
             return Bytes.EMPTY;

@@ -10,15 +10,15 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.journal.RecordAppender;
 import dev.multipaxos.runtime.peer.Address;
-import dev.multipaxos.runtime.peer.Founding;
+import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.Requirement;
-import dev.multipaxos.wire.SnapshotCodec;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -49,7 +49,7 @@ public final class Restoration implements AutoCloseable {
 
     private static final long UNLIMITED = Long.MAX_VALUE;
 
-    private final Past past;
+    private final RestoreSource restoreSource;
     private final long last;
     private final Instant lastTime;
     private final String shortfall;
@@ -58,29 +58,29 @@ public final class Restoration implements AutoCloseable {
     private boolean allowsIncomplete;
     private int alpha;
 
-    private Restoration(Past past, long upToSlot, long upToMillis) throws IOException {
-        this.past = past;
-        this.alpha = past.founding().alpha();
-        End end = new End(past, upToSlot, upToMillis);
+    private Restoration(RestoreSource restoreSource, long upToSlot, long upToMillis) throws IOException {
+        this.restoreSource = restoreSource;
+        this.alpha = restoreSource.founding().alpha();
+        End end = new End(restoreSource, upToSlot, upToMillis);
         if (!end.isReached) {
-            past.log(end);
+            restoreSource.log(end);
         }
         this.last = end.slot;
         this.lastTime = Instant.ofEpochMilli(end.timeMillis);
-        this.warnings = List.copyOf(past.warnings());
-        long completeMillis = Math.max(past.completeMillis(), end.timeMillis);
+        this.warnings = List.copyOf(restoreSource.warnings());
+        long completeMillis = Math.max(restoreSource.completeMillis(), end.timeMillis);
         if (end.isReached) {
             this.shortfall = "";
-        } else if (past.missing().isEmpty() && upToMillis != UNLIMITED && upToMillis > completeMillis) {
+        } else if (restoreSource.missing().isEmpty() && upToMillis != UNLIMITED && upToMillis > completeMillis) {
             this.shortfall = "the backup is known to be complete only up to " + Instant.ofEpochMilli(completeMillis)
                     + ", not up to " + Instant.ofEpochMilli(upToMillis);
         } else {
-            this.shortfall = past.missing();
+            this.shortfall = restoreSource.missing();
         }
     }
 
     /** Finds the last slot to restore. */
-    private static final class End implements Past.Visitor {
+    private static final class End implements RestoreSource.Visitor {
         private final long upToSlot;
         private final long upToMillis;
         private long slot;
@@ -88,11 +88,11 @@ public final class Restoration implements AutoCloseable {
         // This is true if the search ended at the requested slot or time, not at the end of the log.
         private boolean isReached;
 
-        End(Past past, long upToSlot, long upToMillis) {
+        End(RestoreSource restoreSource, long upToSlot, long upToMillis) {
             this.upToSlot = upToSlot;
             this.upToMillis = upToMillis;
-            this.slot = past.snapshotSlot();
-            this.timeMillis = past.snapshotTimeMillis();
+            this.slot = restoreSource.snapshotSlot();
+            this.timeMillis = restoreSource.snapshotTimeMillis();
             this.isReached = slot == upToSlot;
         }
 
@@ -112,10 +112,10 @@ public final class Restoration implements AutoCloseable {
      * Visits exactly the slots that were found when the source was opened, even though a directory in use grows and
      * shrinks.
      */
-    private void visit(Past.Visitor visitor) throws IOException {
-        long[] shown = {past.snapshotSlot()};
+    private void visit(RestoreSource.Visitor visitor) throws IOException {
+        long[] shown = {restoreSource.snapshotSlot()};
         if (shown[0] < last) {
-            past.log(next -> {
+            restoreSource.log(next -> {
                 shown[0] = next.slot();
                 return visitor.chosen(next) && next.slot() < last;
             });
@@ -202,7 +202,7 @@ public final class Restoration implements AutoCloseable {
     }
 
     private static Restoration open(Path backup, long slot, long millis, @Nullable BackupKeys keys) throws IOException {
-        Restoration restoration = new Restoration(BackupPast.open(backup, slot, millis, keys), slot, millis);
+        Restoration restoration = new Restoration(BackupSource.open(backup, slot, millis, keys), slot, millis);
         if (slot != UNLIMITED && restoration.last < slot) {
             throw new IOException(backup + " ends with slot " + restoration.last + ", before slot " + slot
                     + (restoration.trouble().isEmpty() ? "" : ": " + restoration.trouble()));
@@ -221,7 +221,7 @@ public final class Restoration implements AutoCloseable {
      * @throws IOException if the storage cannot be read or lacks required data
      */
     public static Restoration ofSurvivor(DurableStorage survivor) throws IOException {
-        return new Restoration(new StoragePast(survivor), UNLIMITED, UNLIMITED);
+        return new Restoration(new SurvivorSource(survivor), UNLIMITED, UNLIMITED);
     }
 
     /** {@return the last slot that is restored} */
@@ -275,19 +275,19 @@ public final class Restoration implements AutoCloseable {
      */
     public Membership oldMembership() throws IOException {
         Register register = null;
-        if (past.snapshotSlot() > 0) {
+        if (restoreSource.snapshotSlot() > 0) {
             try (InputStream in = snapshot()) {
                 register = SnapshotCodec.readHeader(in).register();
             }
         }
-        RestoredMembership membership = new RestoredMembership(past.founding(), register);
+        RestoredMembership membership = new RestoredMembership(restoreSource.founding(), register);
         visit(membership);
         return membership.membership();
     }
 
     /** {@return the id of the old cluster} */
     public long cluster() {
-        return past.cluster();
+        return restoreSource.cluster();
     }
 
     /**
@@ -333,14 +333,14 @@ public final class Restoration implements AutoCloseable {
                     + " (--allow-incomplete)");
         }
         List<Value> ends = keepsSessions ? List.of() : sessions().ends();
-        FoundingRecord record = record(node, membership, founding, last + ends.size());
+        BootstrapConfig record = record(node, membership, founding, last + ends.size());
         Bytes stored = storage.foundingRecord();
         if (stored == null || stored.length() > 0) {
             throw new IOException(storage + (stored == null ? " cannot report whether it is empty" : " is not empty")
                     + ": restore into an empty directory");
         }
         try (storage) {
-            storage.open(node, FoundingRecordCodec.encode(record));
+            storage.open(node, BootstrapConfigCodec.encode(record));
             storage.replay((group, kind, slotFrom, slotTo, body) -> {});
             write(record, ends, storage);
         } catch (IOException e) {
@@ -351,7 +351,7 @@ public final class Restoration implements AutoCloseable {
 
     private OpenSessions sessions() throws IOException {
         OpenSessions sessions = new OpenSessions();
-        if (past.snapshotSlot() > 0) {
+        if (restoreSource.snapshotSlot() > 0) {
             try (InputStream in = snapshot()) {
                 sessions.begin(in);
             }
@@ -360,11 +360,11 @@ public final class Restoration implements AutoCloseable {
         return sessions;
     }
 
-    private void write(FoundingRecord record, List<Value> ends, DurableStorage storage) throws IOException {
+    private void write(BootstrapConfig record, List<Value> ends, DurableStorage storage) throws IOException {
         RecordAppender records = new RecordAppender(storage, record.group());
-        if (past.snapshotSlot() > 0) {
+        if (restoreSource.snapshotSlot() > 0) {
             copySnapshot(record, storage);
-            records.append(new Record.Installed(past.snapshotSlot()), Ballot.ZERO);
+            records.append(new Record.Installed(restoreSource.snapshotSlot()), Ballot.ZERO);
         }
         copyLog(records);
         long end = last;
@@ -376,11 +376,11 @@ public final class Restoration implements AutoCloseable {
         }
         storage.sync();
         // A state machine with its own store looks for a snapshot only if the log does not reach back far enough.
-        storage.trim(record.group(), past.snapshotSlot(), 0, Long.MAX_VALUE);
+        storage.trim(record.group(), restoreSource.snapshotSlot(), 0, Long.MAX_VALUE);
     }
 
-    private FoundingRecord record(int node, Membership membership, String founding, long end) {
-        FoundingRecord old = past.founding();
+    private BootstrapConfig record(int node, Membership membership, String founding, long end) {
+        BootstrapConfig old = restoreSource.founding();
         List<String> problems = new ArrayList<>(membership.problems());
         if (membership.members().stream().noneMatch(member -> member.id() == node)) {
             problems.add("node " + node + " is not among the members " + membership.members());
@@ -393,11 +393,15 @@ public final class Restoration implements AutoCloseable {
         if (!problems.isEmpty()) {
             throw new PaxosException.InvalidConfiguration(problems);
         }
-        FoundingRecord record = Founding.record(old.group(), membership, limits)
+        BootstrapConfig record = BootstrapCheck.record(old.group(), membership, limits)
                 .withLimits(old.valueBytesMax(), old.frameBytesMax())
-                .withOrigin(new FoundingRecord.Origin(
-                        id(founding.strip()), past.cluster(), end, past.node(), past.isRescued()));
-        return Founding.withAddresses(record, Address::plain);
+                .withOrigin(new BootstrapConfig.Origin(
+                        id(founding.strip()),
+                        restoreSource.cluster(),
+                        end,
+                        restoreSource.node(),
+                        restoreSource.isRescued()));
+        return BootstrapCheck.withAddresses(record, Address::plain);
     }
 
     /** {@return a 64-bit hash of a name} An accidental collision is very unlikely. */
@@ -410,18 +414,19 @@ public final class Restoration implements AutoCloseable {
     }
 
     private InputStream snapshot() throws IOException {
-        return new BufferedInputStream(Objects.requireNonNull(past.snapshot()), BUFFER_BYTES);
+        return new BufferedInputStream(Objects.requireNonNull(restoreSource.snapshot()), BUFFER_BYTES);
     }
 
     /** Copies the snapshot. The parts before the sessions describe the old cluster, so they are replaced. */
-    private void copySnapshot(FoundingRecord record, DurableStorage storage) throws IOException {
+    private void copySnapshot(BootstrapConfig record, DurableStorage storage) throws IOException {
         try (InputStream in = snapshot();
-                SnapshotStore.Writer writer = storage.snapshots().create(record.group(), past.snapshotSlot())) {
+                SnapshotStore.Writer writer =
+                        storage.snapshots().create(record.group(), restoreSource.snapshotSlot())) {
             SnapshotPart.Header old = SnapshotCodec.readHeader(in);
             for (int i = 0; i < old.configurations(); i++) {
                 SnapshotCodec.readConfiguration(in);
             }
-            if (!old.levels().equals(Levels.NONE)) {
+            if (!old.levels().equals(FeatureLevels.NONE)) {
                 storage.require(new Requirement(old.levels(), "").encode());
             }
             write(
@@ -469,6 +474,6 @@ public final class Restoration implements AutoCloseable {
     /** Closes the backup or the surviving member's storage. */
     @Override
     public void close() throws IOException {
-        past.close();
+        restoreSource.close();
     }
 }

@@ -7,17 +7,17 @@ import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Voter;
-import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.BootstrapConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the membership of the old cluster through the restored slots. */
-final class RestoredMembership implements Past.Visitor {
-    private final FoundingRecord founding;
+final class RestoredMembership implements RestoreSource.Visitor {
+    private final BootstrapConfig founding;
     private Register register;
 
     /** Starts from the membership state of a snapshot, or from the initial members if that state is null. */
-    RestoredMembership(FoundingRecord founding, @Nullable Register snapshot) {
+    RestoredMembership(BootstrapConfig founding, @Nullable Register snapshot) {
         this.founding = founding;
         this.register = snapshot != null
                 ? snapshot

@@ -2,14 +2,14 @@ package dev.multipaxos.operator;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.BackupHeader;
-import dev.multipaxos.wire.ClientMessage.Description;
-import dev.multipaxos.wire.ClientMessage.Operate;
-import dev.multipaxos.wire.ClientMessage.Operated;
-import dev.multipaxos.wire.ClientMessage.Status;
-import dev.multipaxos.wire.ClientMessage.Task;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.SnapshotCodec;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.client.ClientMessage.Description;
+import dev.multipaxos.wire.client.ClientMessage.Operate;
+import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.ClientMessage.Task;
+import dev.multipaxos.wire.stored.BackupHeader;
+import dev.multipaxos.wire.stored.SnapshotCodec;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -25,10 +25,10 @@ final class SnapshotCopy {
     private static final long PAUSE_MILLIS = 20;
 
     /** Thrown when a copy is aborted. The bytes written so far are unusable, but another attempt may succeed. */
-    static final class BrokenOff extends IOException {
+    static final class CopyAborted extends IOException {
         private static final long serialVersionUID = 1;
 
-        BrokenOff(String why, @Nullable Throwable cause) {
+        CopyAborted(String why, @Nullable Throwable cause) {
             super(why, cause);
         }
     }
@@ -68,7 +68,7 @@ final class SnapshotCopy {
         Description cluster = Waits.await(probe.identify(member));
         BackupHeader header = new BackupHeader(
                 false,
-                FoundingRecordCodec.decode(cluster.foundingRecord()),
+                BootstrapConfigCodec.decode(cluster.foundingRecord()),
                 cluster.node(),
                 id.slot(),
                 logTimeMillis(first),
@@ -87,18 +87,18 @@ final class SnapshotCopy {
             offset += part.length();
         }
         if (offset != id.bytes() || (int) checksum.getValue() != id.checksum()) {
-            throw new BrokenOff(member + ": the copied snapshot does not match its checksum", null);
+            throw new CopyAborted(member + ": the copied snapshot does not match its checksum", null);
         }
         backup.end();
         return header;
     }
 
-    private long logTimeMillis(Bytes first) throws BrokenOff {
+    private long logTimeMillis(Bytes first) throws CopyAborted {
         try {
             return SnapshotCodec.readHeader(new ByteArrayInputStream(first.array(), first.offset(), first.length()))
                     .logTimeMillis();
         } catch (IOException e) {
-            throw new BrokenOff(member + ": its snapshot cannot be read: " + e.getMessage(), e);
+            throw new CopyAborted(member + ": its snapshot cannot be read: " + e.getMessage(), e);
         }
     }
 
@@ -118,20 +118,20 @@ final class SnapshotCopy {
                     return response.body();
                 } else if (response.status() != Status.OVERLOADED
                         || responded - begun > requests.snapshotTimeout().toNanos()) {
-                    throw brokenOff(id, offset, MemberRequests.reason(response));
+                    throw copyAborted(id, offset, MemberRequests.reason(response));
                 }
                 Waits.pause(PAUSE_MILLIS);
             } catch (PaxosException.Unavailable e) {
                 if (System.nanoTime() - responded >= requests.timeout().toNanos()) {
-                    throw brokenOff(id, offset, Waits.reason(member, e));
+                    throw copyAborted(id, offset, Waits.reason(member, e));
                 }
                 Waits.pause(MemberRequests.RETRY_MILLIS);
             }
         }
     }
 
-    private BrokenOff brokenOff(Operated id, long offset, String why) {
-        return new BrokenOff(
+    private CopyAborted copyAborted(Operated id, long offset, String why) {
+        return new CopyAborted(
                 member + ": the copy was interrupted after " + offset + " of " + id.bytes() + " bytes: " + why, null);
     }
 }

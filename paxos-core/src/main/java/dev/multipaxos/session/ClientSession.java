@@ -43,7 +43,7 @@ public final class ClientSession<C extends NumberedCall> {
         }
     }
 
-    private static final int PLACES_AT_FIRST = 8;
+    private static final int INITIAL_CAPACITY = 8;
     private static final int GROWTH = 8;
 
     private final int window; // The window is a power of two.
@@ -52,7 +52,7 @@ public final class ClientSession<C extends NumberedCall> {
     private volatile long nonce; // The nonce of the pending OPEN, or 0 if there is none.
     private long next = 1;
     private long floor = 1; // No call with a lower sequence number is pending.
-    private long saidNanos;
+    private long lastSentNanos;
 
     /**
      * Creates an instance without a session.
@@ -65,7 +65,7 @@ public final class ClientSession<C extends NumberedCall> {
     }
 
     private Ring<C> smallest() {
-        return new Ring<>(new AtomicReferenceArray<>(Math.min(window, PLACES_AT_FIRST)), 0, null);
+        return new Ring<>(new AtomicReferenceArray<>(Math.min(window, INITIAL_CAPACITY)), 0, null);
     }
 
     // ---- session lifecycle
@@ -96,7 +96,7 @@ public final class ClientSession<C extends NumberedCall> {
         if (nonce == 0) {
             nonce = nonces.getAsLong();
         }
-        saidNanos = nowNanos;
+        lastSentNanos = nowNanos;
         return new Command(Command.Kind.OPEN, nonce, 0, 0, Bytes.EMPTY);
     }
 
@@ -120,17 +120,17 @@ public final class ClientSession<C extends NumberedCall> {
 
     /** {@return whether more than {@code forNanos} have passed since the last command or session request was sent} */
     public boolean isSilent(long nowNanos, long forNanos) {
-        return nowNanos - saidNanos > forNanos;
+        return nowNanos - lastSentNanos > forNanos;
     }
 
     /** {@return when the last command or session request was sent} */
-    public long saidNanos() {
-        return saidNanos;
+    public long lastSentNanos() {
+        return lastSentNanos;
     }
 
     /** Records that a command was sent, which keeps the session alive. */
-    public void said(long nowNanos) {
-        saidNanos = nowNanos;
+    public void recordSent(long nowNanos) {
+        lastSentNanos = nowNanos;
     }
 
     /**
@@ -145,7 +145,7 @@ public final class ClientSession<C extends NumberedCall> {
     // ---- sequence numbers
 
     /** {@return whether there is a session and its window allows one more call} */
-    public boolean hasRoom() {
+    public boolean hasCapacity() {
         return id != 0 && next - floor < window;
     }
 

@@ -8,7 +8,7 @@ import java.io.IOException;
  * The bytes after the header of a frame or record. They are sliced in order, without copying, using the lengths in the
  * header.
  */
-final class Body {
+public final class Body {
     private final Bytes bytes;
     private int at;
 
@@ -22,11 +22,11 @@ final class Body {
      * @param in a parser positioned at the start of {@code whole}
      * @throws IOException if the header length exceeds the input
      */
-    static Body behindHead(Bytes whole, CodedInputStream in) throws IOException {
+    public static Body afterHeader(Bytes whole, CodedInputStream in) throws IOException {
         int head = in.readRawVarint32();
         int start = in.getTotalBytesRead();
         if (head < 0 || head > whole.length() - start) {
-            throw Head.bad("a header of " + head + " bytes in " + (whole.length() - start)
+            throw HeaderFields.bad("a header of " + head + " bytes in " + (whole.length() - start)
                     + " bytes; the data is truncated or has no header");
         }
         in.pushLimit(head);
@@ -37,9 +37,10 @@ final class Body {
      * Consumes and returns the next {@code length} bytes.
      * @throws WireException if fewer bytes remain
      */
-    Bytes take(int length) throws WireException {
+    public Bytes take(int length) throws WireException {
         if (length < 0 || length > bytes.length() - at) {
-            throw Head.bad("the header declares " + length + " more bytes, but the body has " + (bytes.length() - at));
+            throw HeaderFields.bad(
+                    "the header declares " + length + " more bytes, but the body has " + (bytes.length() - at));
         }
         Bytes part = bytes.slice(at, length);
         at += length;
@@ -50,9 +51,9 @@ final class Body {
      * Checks that the entire body was consumed.
      * @throws WireException if bytes remain
      */
-    void end() throws WireException {
+    public void end() throws WireException {
         if (at != bytes.length()) {
-            throw Head.bad("the body has " + (bytes.length() - at) + " bytes that no header declares");
+            throw HeaderFields.bad("the body has " + (bytes.length() - at) + " bytes that no header declares");
         }
     }
 }

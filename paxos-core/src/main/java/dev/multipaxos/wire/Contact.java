@@ -28,12 +28,12 @@ public record Contact(int node, String address, long bootCount, int priority, Ki
             this.number = number;
         }
 
-        int number() {
+        public int number() {
             return number;
         }
 
         /** {@return the kind with this wire number; {@link #UNKNOWN} for kinds added by later versions} */
-        static Kind of(int number) {
+        public static Kind of(int number) {
             return switch (number) {
                 case 1 -> STATE;
                 case 2 -> WITNESS;

@@ -32,8 +32,8 @@ final class MembersReader {
     private static final int FIXED64 = WireFormat.WIRETYPE_FIXED64;
     private static final int DELIMITED = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-    private static final Parser<MembersProto.Voter> VOTER = Head.parser(MembersProto.Voter.parser());
-    private static final Parser<MembersProto.Change> CHANGE = Head.parser(MembersProto.Change.parser());
+    private static final Parser<MembersProto.Voter> VOTER = HeaderFields.parser(MembersProto.Voter.parser());
+    private static final Parser<MembersProto.Change> CHANGE = HeaderFields.parser(MembersProto.Change.parser());
 
     private long[] named = new long[8]; // The range bounds that have been read so far.
     private int namedCount;
@@ -51,13 +51,15 @@ final class MembersReader {
                     case MembersProto.Reconfigure.CHANGE_FIELD_NUMBER << 3 | FIXED64 -> change = in.readFixed64();
                     case MembersProto.Reconfigure.BASE_FIELD_NUMBER << 3 | VARINT -> base = in.readInt64();
                     case MembersProto.Reconfigure.MEMBERS_FIELD_NUMBER << 3 | DELIMITED -> members = configuration(in);
-                    default -> Head.skip(in, tag);
+                    default -> HeaderFields.skip(in, tag);
                 }
             }
             return new Value.Reconfigure(
-                    change, Head.notNegative("the base version of a membership change", base), present(members));
+                    change,
+                    HeaderFields.notNegative("the base version of a membership change", base),
+                    present(members));
         } catch (IOException e) {
-            throw Head.invalid("membership change", e);
+            throw HeaderFields.invalid("membership change", e);
         }
     }
 
@@ -66,7 +68,7 @@ final class MembersReader {
             return new MembersReader()
                     .register(CodedInputStream.newInstance(bytes.array(), bytes.offset(), bytes.length()));
         } catch (IOException e) {
-            throw Head.invalid("list of members", e);
+            throw HeaderFields.invalid("list of members", e);
         }
     }
 
@@ -82,7 +84,7 @@ final class MembersReader {
                 case MembersProto.Register.MEMBERS_FIELD_NUMBER << 3 | DELIMITED -> members = configuration(in);
                 case MembersProto.Register.NAMED_FIELD_NUMBER << 3 | VARINT -> addNamed(in.readInt32());
                 case MembersProto.Register.NAMED_FIELD_NUMBER << 3 | DELIMITED -> {
-                    int outer = Head.enterMessage(in);
+                    int outer = HeaderFields.enterMessage(in);
                     while (in.getBytesUntilLimit() > 0) {
                         addNamed(in.readInt32());
                     }
@@ -90,23 +92,27 @@ final class MembersReader {
                 }
                 case MembersProto.Register.CHANGES_FIELD_NUMBER << 3 | DELIMITED -> {
                     if (changes.size() == Register.CHANGES_MAX) {
-                        throw Head.bad("more changes than the " + Register.CHANGES_MAX + " that are retained");
+                        throw HeaderFields.bad("more changes than the " + Register.CHANGES_MAX + " that are retained");
                     }
-                    MembersProto.Change change = Head.readMessage(in, CHANGE);
-                    changes.add(new Register.Change(change.getId(), Head.slot(change.getSlot())));
+                    MembersProto.Change change = HeaderFields.readMessage(in, CHANGE);
+                    changes.add(new Register.Change(change.getId(), HeaderFields.slot(change.getSlot())));
                 }
-                default -> Head.skip(in, tag);
+                default -> HeaderFields.skip(in, tag);
             }
         }
         return new Register(
-                Head.notNegative("the membership version", version), former, present(members), named(), changes);
+                HeaderFields.notNegative("the membership version", version),
+                former,
+                present(members),
+                named(),
+                changes);
     }
 
     private void addNamed(int node) throws WireException {
         boolean begins = namedCount % 2 == 0;
         long before = namedCount == 0 ? -1 : named[namedCount - 1];
         if (node < 1 || (begins ? node <= before + 1 : node < before)) {
-            throw Head.bad("node " + node + " is out of order in the ranges of ids, after " + before);
+            throw HeaderFields.bad("node " + node + " is out of order in the ranges of ids, after " + before);
         }
         if (namedCount == named.length) {
             named = Arrays.copyOf(named, 2 * namedCount);
@@ -116,20 +122,20 @@ final class MembersReader {
 
     private SlotRanges named() throws WireException {
         if (namedCount % 2 != 0) {
-            throw Head.bad("a range of node ids without an end");
+            throw HeaderFields.bad("a range of node ids without an end");
         }
         return SlotRanges.ofBounds(Arrays.copyOf(named, namedCount));
     }
 
     private static Configuration present(@Nullable Configuration members) throws WireException {
         if (members == null) {
-            throw Head.bad("no members are named");
+            throw HeaderFields.bad("no members are named");
         }
         return members;
     }
 
     private static Configuration configuration(CodedInputStream in) throws IOException {
-        int outer = Head.enterMessage(in);
+        int outer = HeaderFields.enterMessage(in);
         List<MembersProto.Voter> voters = new ArrayList<>();
         String system = "";
         int phase1 = 0;
@@ -138,43 +144,44 @@ final class MembersReader {
             switch (tag) {
                 case Voters.VOTERS_FIELD_NUMBER << 3 | DELIMITED -> {
                     if (voters.size() == Configuration.MEMBERS_MAX) {
-                        throw Head.bad("more than " + Configuration.MEMBERS_MAX + " members");
+                        throw HeaderFields.bad("more than " + Configuration.MEMBERS_MAX + " members");
                     }
-                    voters.add(Head.readMessage(in, VOTER));
+                    voters.add(HeaderFields.readMessage(in, VOTER));
                 }
                 case Voters.QUORUM_SYSTEM_FIELD_NUMBER << 3 | DELIMITED -> system = in.readStringRequireUtf8();
                 case Voters.PHASE1_FIELD_NUMBER << 3 | VARINT -> phase1 = in.readInt32();
                 case Voters.PHASE2_FIELD_NUMBER << 3 | VARINT -> phase2 = in.readInt32();
-                default -> Head.skip(in, tag);
+                default -> HeaderFields.skip(in, tag);
             }
         }
-        Head.endMessage(in, outer);
+        HeaderFields.endMessage(in, outer);
         return configuration(voters, system, phase1, phase2);
     }
 
     private static Configuration configuration(List<MembersProto.Voter> read, String system, int phase1, int phase2)
             throws WireException {
-        boolean zones = system.equals(FoundingRecord.ZONES);
+        boolean zones = system.equals(BootstrapConfig.ZONES);
         if (!zones && !system.equals(MAJORITY) && !system.equals(FLEXIBLE)) {
-            throw Head.bad("the quorum system `" + system + "` is unknown; a newer version may have written it");
+            throw HeaderFields.bad(
+                    "the quorum system `" + system + "` is unknown; a newer version may have written it");
         }
         List<Voter> voters = new ArrayList<>();
         for (MembersProto.Voter voter : read) {
             if (voter.getRole() != VOTES) {
-                throw Head.bad("node " + voter.getNode() + " has role " + voter.getRole()
+                throw HeaderFields.bad("node " + voter.getNode() + " has role " + voter.getRole()
                         + ", which this version does not know; a newer version may have written it");
             }
             if (voter.getZone().isEmpty() == zones) {
-                throw Head.bad("node " + voter.getNode() + " has " + (zones ? "no zone" : "a zone")
+                throw HeaderFields.bad("node " + voter.getNode() + " has " + (zones ? "no zone" : "a zone")
                         + ", but the quorum system is `" + system + "`");
             }
-            voters.add(new Voter(Head.node("a member", voter.getNode()), voter.getStorage(), voter.getZone()));
+            voters.add(new Voter(HeaderFields.node("a member", voter.getNode()), voter.getStorage(), voter.getZone()));
         }
         long counted = zones ? voters.stream().map(Voter::zone).distinct().count() : voters.size();
         try {
             return new Configuration(new Quorums((int) counted, phase1, phase2), voters);
         } catch (IllegalArgumentException e) {
-            throw Head.bad("no members: " + e.getMessage());
+            throw HeaderFields.bad("no members: " + e.getMessage());
         }
     }
 }

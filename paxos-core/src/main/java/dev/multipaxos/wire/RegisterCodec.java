@@ -24,8 +24,8 @@ public final class RegisterCodec {
     private static final int IN_COUNTING = -1;
     private static final int ZONE_MAX = 63;
 
-    private static final Parser<MembersProto.Settled> SETTLED = Head.parser(MembersProto.Settled.parser());
-    private static final Parser<MembersProto.Contact> CONTACT = Head.parser(MembersProto.Contact.parser());
+    private static final Parser<MembersProto.Settled> SETTLED = HeaderFields.parser(MembersProto.Settled.parser());
+    private static final Parser<MembersProto.Contact> CONTACT = HeaderFields.parser(MembersProto.Contact.parser());
 
     private RegisterCodec() {}
 
@@ -47,7 +47,7 @@ public final class RegisterCodec {
 
     static Value.Settled settled(Bytes body) throws WireException {
         return new Value.Settled(
-                Head.slot(parse("end of a change", SETTLED, body).getVersion()));
+                HeaderFields.slot(parse("end of a change", SETTLED, body).getVersion()));
     }
 
     /** Encodes the membership state. */
@@ -80,7 +80,7 @@ public final class RegisterCodec {
 
     // Member addresses and membership change requests.
 
-    static MembersProto.Contact toProto(Contact contact) {
+    public static MembersProto.Contact toProto(Contact contact) {
         return MembersProto.Contact.newBuilder()
                 .setNode(contact.node())
                 .setAddress(contact.address())
@@ -91,7 +91,7 @@ public final class RegisterCodec {
                 .build();
     }
 
-    static List<Contact> contacts(List<MembersProto.Contact> protos) throws WireException {
+    public static List<Contact> contacts(List<MembersProto.Contact> protos) throws WireException {
         List<Contact> contacts = new ArrayList<>();
         for (MembersProto.Contact proto : protos) {
             contacts.add(contact(proto));
@@ -101,12 +101,12 @@ public final class RegisterCodec {
 
     private static Contact contact(MembersProto.Contact proto) throws WireException {
         if (proto.getAddress().isEmpty()) {
-            throw Head.bad("node " + proto.getNode() + " has no address");
+            throw HeaderFields.bad("node " + proto.getNode() + " has no address");
         }
         return new Contact(
-                Head.node("a member", proto.getNode()),
+                HeaderFields.node("a member", proto.getNode()),
                 proto.getAddress(),
-                Head.notNegative("the boot count", proto.getBootCount()),
+                HeaderFields.notNegative("the boot count", proto.getBootCount()),
                 proto.getPriority(),
                 Contact.Kind.of(proto.getKind()),
                 zone(proto.getZone()));
@@ -116,67 +116,70 @@ public final class RegisterCodec {
      * Checks the length of a zone name, because the zone that a node announces may enter the log when the node is
      * added.
      */
-    static String zone(String name) throws WireException {
+    public static String zone(String name) throws WireException {
         if (name.length() > ZONE_MAX) {
-            throw Head.bad("a zone name of " + name.length() + " characters; the maximum is " + ZONE_MAX);
+            throw HeaderFields.bad("a zone name of " + name.length() + " characters; the maximum is " + ZONE_MAX);
         }
         return name;
     }
 
     /** Reads contacts up to the end of the message. Each contact is validated before the next is allocated. */
-    static List<Contact> readContacts(CodedInputStream in) throws IOException {
+    public static List<Contact> readContacts(CodedInputStream in) throws IOException {
         List<Contact> contacts = new ArrayList<>();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             if (tag == (MembersProto.Contacts.CONTACTS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
-                contacts.add(contact(Head.readMessage(in, CONTACT)));
+                contacts.add(contact(HeaderFields.readMessage(in, CONTACT)));
             } else {
-                Head.skip(in, tag);
+                HeaderFields.skip(in, tag);
             }
         }
         return contacts;
     }
 
-    static MembersProto.Wish toProto(Wish wish) {
+    public static MembersProto.Wish toProto(ChangeRequest changeRequest) {
         MembersProto.Wish.Builder proto = MembersProto.Wish.newBuilder()
-                .setChange(wish.change())
-                .setBase(wish.base())
-                .addAllRemoved(wish.removed())
-                .addAllAdded(wish.added())
-                .setWithdrawn(wish.withdrawn());
-        Boolean zones = wish.zones();
+                .setChange(changeRequest.change())
+                .setBase(changeRequest.base())
+                .addAllRemoved(changeRequest.removed())
+                .addAllAdded(changeRequest.added())
+                .setWithdrawn(changeRequest.withdrawn());
+        Boolean zones = changeRequest.zones();
         return zones == null
-                ? proto.setPhase1(wish.phase1()).setPhase2(wish.phase2()).build()
+                ? proto.setPhase1(changeRequest.phase1())
+                        .setPhase2(changeRequest.phase2())
+                        .build()
                 : proto.setPhase1(IN_COUNTING)
                         .setCounting(MembersProto.Counting.newBuilder()
                                 .setZones(zones)
-                                .setPhase1(wish.phase1())
-                                .setPhase2(wish.phase2()))
+                                .setPhase1(changeRequest.phase1())
+                                .setPhase2(changeRequest.phase2()))
                         .build();
     }
 
-    static Wish wish(MembersProto.Wish proto) throws WireException {
+    public static ChangeRequest changeRequest(MembersProto.Wish proto) throws WireException {
         for (List<Integer> named : List.of(proto.getRemovedList(), proto.getAddedList())) {
             if (named.size() > Configuration.MEMBERS_MAX) {
-                throw Head.bad("a change of " + named.size() + " members; the maximum is " + Configuration.MEMBERS_MAX);
+                throw HeaderFields.bad(
+                        "a change of " + named.size() + " members; the maximum is " + Configuration.MEMBERS_MAX);
             }
             for (int node : named) {
-                Head.node("a member", node);
+                HeaderFields.node("a member", node);
             }
         }
         boolean counted = proto.hasCounting();
         MembersProto.Counting counting = proto.getCounting();
-        return new Wish(
+        return new ChangeRequest(
                 proto.getChange(),
-                Head.notNegative("the base version of a change request", proto.getBase()),
+                HeaderFields.notNegative("the base version of a change request", proto.getBase()),
                 Set.copyOf(new TreeSet<>(proto.getRemovedList())),
                 Set.copyOf(new TreeSet<>(proto.getAddedList())),
-                (int) Head.notNegative("a quorum", counted ? counting.getPhase1() : proto.getPhase1()),
-                (int) Head.notNegative("a quorum", counted ? counting.getPhase2() : proto.getPhase2()),
+                (int) HeaderFields.notNegative("a quorum", counted ? counting.getPhase1() : proto.getPhase1()),
+                (int) HeaderFields.notNegative("a quorum", counted ? counting.getPhase2() : proto.getPhase2()),
                 proto.getWithdrawn(),
                 counted ? counting.getZones() : null);
     }
 
-    static MembersProto.Progress toProto(WishProgress progress) {
+    public static MembersProto.Progress toProto(ChangeStatus progress) {
         return MembersProto.Progress.newBuilder()
                 .setChange(progress.change())
                 .setNode(progress.node())
@@ -189,14 +192,14 @@ public final class RegisterCodec {
                 .build();
     }
 
-    static WishProgress progress(MembersProto.Progress proto) throws WireException {
-        return new WishProgress(
+    public static ChangeStatus progress(MembersProto.Progress proto) throws WireException {
+        return new ChangeStatus(
                 proto.getChange(),
-                (int) Head.notNegative("the awaited node", proto.getNode()),
-                Head.notNegative("the number of remaining slots", proto.getSlots()),
+                (int) HeaderFields.notNegative("the awaited node", proto.getNode()),
+                HeaderFields.notNegative("the number of remaining slots", proto.getSlots()),
                 PeerText.oneLine(proto.getWhy()),
                 proto.getRefused(),
-                Head.notNegative("the slot of a change", proto.getSlot()),
+                HeaderFields.notNegative("the slot of a change", proto.getSlot()),
                 proto.getSettled(),
                 proto.getGoverns());
     }
@@ -206,7 +209,7 @@ public final class RegisterCodec {
         Voters.Builder voters = Voters.newBuilder()
                 .setQuorumSystem(
                         members.hasZones()
-                                ? FoundingRecord.ZONES
+                                ? BootstrapConfig.ZONES
                                 : quorums.equals(Quorums.majority(quorums.voters()))
                                         ? MembersReader.MAJORITY
                                         : MembersReader.FLEXIBLE)
@@ -226,7 +229,7 @@ public final class RegisterCodec {
         try {
             return parser.parseFrom(bytes.array(), bytes.offset(), bytes.length());
         } catch (InvalidProtocolBufferException e) {
-            throw Head.invalid(what, e);
+            throw HeaderFields.invalid(what, e);
         }
     }
 }

@@ -7,18 +7,18 @@ import dev.multipaxos.wire.proto.CommonProto;
 
 /**
  * The conditions for opening a storage, which are checked before any other data in it is read. Fields 1 to 4 are the
- * same as in {@link Levels}.
+ * same as in {@link FeatureLevels}.
  *
  * @param levels the feature levels that the reader must support
  * @param refusal why this storage must not participate again; empty if it may
  * @param differs true if the reason is that its node's state diverged; false if the other members rejected it
  */
-public record Requirement(Levels levels, String refusal, boolean differs) {
+public record Requirement(FeatureLevels levels, String refusal, boolean differs) {
 
-    private static final Parser<CommonProto.Requirement> PARSER = Head.parser(CommonProto.Requirement.parser());
+    private static final Parser<CommonProto.Requirement> PARSER = HeaderFields.parser(CommonProto.Requirement.parser());
 
     /** Creates the requirement of a storage whose node has not diverged. */
-    public Requirement(Levels levels, String refusal) {
+    public Requirement(FeatureLevels levels, String refusal) {
         this(levels, refusal, false);
     }
 
@@ -44,9 +44,9 @@ public record Requirement(Levels levels, String refusal, boolean differs) {
     public static Requirement decode(Bytes bytes) throws WireException {
         try {
             CommonProto.Requirement proto = PARSER.parseFrom(bytes.array(), bytes.offset(), bytes.length());
-            return new Requirement(Levels.decode(bytes), proto.getRefusal(), proto.getDifferentState());
+            return new Requirement(FeatureLevels.decode(bytes), proto.getRefusal(), proto.getDifferentState());
         } catch (InvalidProtocolBufferException e) {
-            throw Head.invalid("a storage's requirement", e);
+            throw HeaderFields.invalid("a storage's requirement", e);
         }
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Encodes and decodes the ballots, values and addresses that messages, records and handshakes share, both by hand and
  * for the generated classes.
  */
-final class Values {
+public final class Values {
     private static final int BALLOT_ROUND = CommonProto.Ballot.ROUND_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
     private static final int BALLOT_NODE = CommonProto.Ballot.NODE_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
     private static final int VALUE_KIND = ValueHead.KIND_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
@@ -32,7 +32,7 @@ final class Values {
 
     // Ballots. The zero ballot is omitted, like any zero value.
 
-    static void writeBallot(HeadWriter out, int field, Ballot ballot) {
+    public static void writeBallot(HeaderWriter out, int field, Ballot ballot) {
         if (ballot.round() != 0) {
             int begun = out.begin(field);
             out.int64(CommonProto.Ballot.ROUND_FIELD_NUMBER, ballot.round());
@@ -41,43 +41,43 @@ final class Values {
         }
     }
 
-    static Ballot readBallot(CodedInputStream in) throws IOException {
-        int outer = Head.enterMessage(in);
+    public static Ballot readBallot(CodedInputStream in) throws IOException {
+        int outer = HeaderFields.enterMessage(in);
         long round = 0;
         int node = 0;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
                 case BALLOT_ROUND -> round = in.readInt64();
                 case BALLOT_NODE -> node = in.readInt32();
-                default -> Head.skip(in, tag);
+                default -> HeaderFields.skip(in, tag);
             }
         }
-        Head.endMessage(in, outer);
+        HeaderFields.endMessage(in, outer);
         return ballot(round, node);
     }
 
-    static CommonProto.Ballot toProto(Ballot ballot) {
+    public static CommonProto.Ballot toProto(Ballot ballot) {
         return CommonProto.Ballot.newBuilder()
                 .setRound(ballot.round())
                 .setNode(ballot.node())
                 .build();
     }
 
-    static Ballot fromProto(CommonProto.Ballot ballot) throws WireException {
+    public static Ballot fromProto(CommonProto.Ballot ballot) throws WireException {
         return ballot(ballot.getRound(), ballot.getNode());
     }
 
     private static Ballot ballot(long round, int node) throws WireException {
         if (round < 0 || node < 0 || (round == 0) != (node == 0)) {
-            throw Head.bad("no ballot: round " + round + ", node " + node);
+            throw HeaderFields.bad("no ballot: round " + round + ", node " + node);
         }
         return round == 0 ? Ballot.ZERO : new Ballot(round, node);
     }
 
     /** Checks that a ballot is not the zero ballot, which no node uses, and returns it. */
-    static Ballot used(Ballot ballot) throws WireException {
+    public static Ballot used(Ballot ballot) throws WireException {
         if (ballot.round() == 0) {
-            throw Head.bad("the ballot is missing");
+            throw HeaderFields.bad("the ballot is missing");
         }
         return ballot;
     }
@@ -88,7 +88,7 @@ final class Values {
      * Returns the part of a value that goes into the body: for a batch its commands, without copying; empty for a
      * no-op.
      */
-    static Bytes body(Value value) {
+    public static Bytes body(Value value) {
         if (value instanceof Value.Batch batch) {
             return batch.commands();
         } else if (value instanceof Value.Reconfigure change) {
@@ -110,7 +110,7 @@ final class Values {
         return value instanceof Value.Batch batch ? batch.stampMillis() : 0;
     }
 
-    static void writeValue(HeadWriter out, int field, Value value) {
+    public static void writeValue(HeaderWriter out, int field, Value value) {
         int begun = out.begin(field);
         out.int64(ValueHead.KIND_FIELD_NUMBER, kind(value));
         out.int64(ValueHead.BODY_BYTES_FIELD_NUMBER, body(value).length());
@@ -123,8 +123,8 @@ final class Values {
      *
      * @param in positioned after the tag
      */
-    static Value readValue(CodedInputStream in, Body body) throws IOException {
-        int outer = Head.enterMessage(in);
+    public static Value readValue(CodedInputStream in, Body body) throws IOException {
+        int outer = HeaderFields.enterMessage(in);
         int kind = 0;
         int bodyBytes = 0;
         long stampMillis = 0;
@@ -133,14 +133,14 @@ final class Values {
                 case VALUE_KIND -> kind = in.readEnum();
                 case VALUE_BODY_BYTES -> bodyBytes = in.readInt32();
                 case VALUE_STAMP -> stampMillis = in.readInt64();
-                default -> Head.skip(in, tag);
+                default -> HeaderFields.skip(in, tag);
             }
         }
-        Head.endMessage(in, outer);
+        HeaderFields.endMessage(in, outer);
         switch (kind) {
             case ValueKind.VALUE_KIND_NO_OP_VALUE -> {
                 if (bodyBytes != 0) {
-                    throw Head.bad("a no-op with " + bodyBytes + " bytes");
+                    throw HeaderFields.bad("a no-op with " + bodyBytes + " bytes");
                 }
                 return Value.NO_OP;
             }
@@ -153,19 +153,19 @@ final class Values {
             case ValueKind.VALUE_KIND_SETTLED_VALUE -> {
                 return RegisterCodec.settled(body.take(bodyBytes));
             }
-            default -> throw Head.unknownKind("value", kind);
+            default -> throw HeaderFields.unknownKind("value", kind);
         }
     }
 
     /** Checks that a slot has a value, and returns the value. */
-    static Value present(long slot, @Nullable Value value) throws WireException {
+    public static Value present(long slot, @Nullable Value value) throws WireException {
         if (value == null) {
-            throw Head.bad("slot " + slot + " comes without a value");
+            throw HeaderFields.bad("slot " + slot + " comes without a value");
         }
         return value;
     }
 
-    static ValueHead toProto(Value value) {
+    public static ValueHead toProto(Value value) {
         return ValueHead.newBuilder()
                 .setKindValue(kind(value))
                 .setBodyBytes(body(value).length())
@@ -175,7 +175,7 @@ final class Values {
 
     // Addresses.
 
-    static MemberAddress toProto(int node, String address) {
+    public static MemberAddress toProto(int node, String address) {
         return MemberAddress.newBuilder().setNode(node).setAddress(address).build();
     }
 
@@ -193,8 +193,8 @@ final class Values {
         }
     }
 
-    static FoundingRecord.Founder readAddress(CodedInputStream in) throws IOException {
-        int outer = Head.enterMessage(in);
+    public static BootstrapConfig.Founder readAddress(CodedInputStream in) throws IOException {
+        int outer = HeaderFields.enterMessage(in);
         int node = 0;
         String address = "";
         String zone = "";
@@ -203,13 +203,13 @@ final class Values {
                 case ADDRESS_NODE -> node = in.readInt32();
                 case ADDRESS_TEXT -> address = in.readStringRequireUtf8();
                 case ADDRESS_ZONE -> zone = in.readStringRequireUtf8();
-                default -> Head.skip(in, tag);
+                default -> HeaderFields.skip(in, tag);
             }
         }
-        Head.endMessage(in, outer);
+        HeaderFields.endMessage(in, outer);
         if (address.isEmpty()) {
-            throw Head.bad("node " + node + " has no address");
+            throw HeaderFields.bad("node " + node + " has no address");
         }
-        return new FoundingRecord.Founder(Head.node("a member", node), address, zone);
+        return new BootstrapConfig.Founder(HeaderFields.node("a member", node), address, zone);
     }
 }

@@ -20,9 +20,9 @@ class AcceptorTest {
 
     private final Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), SMALL);
 
-    private List<Message> answers(int from, Message question) {
+    private List<Message> answers(int from, Message request) {
         cluster.network.clear();
-        cluster.step(2, new Input.Received(from, question));
+        cluster.step(2, new Input.Received(from, request));
         return cluster.network.stream().map(Cluster.Flight::message).toList();
     }
 
@@ -56,9 +56,9 @@ class AcceptorTest {
                 new Accept(PROMISED, 9, value("beyond the ring"), 0),
                 new Accept(new Ballot(6, 3), 1, value("another leader's"), 0))) {
             int before = cluster.node(2).disk.size();
-            boolean foretold = cluster.replica(2).wouldStore(accept);
+            boolean predicted = cluster.replica(2).wouldStore(accept);
             answers(accept.ballot().node(), accept);
-            assertThat(cluster.node(2).disk.size() > before).as("%s", accept).isEqualTo(foretold);
+            assertThat(cluster.node(2).disk.size() > before).as("%s", accept).isEqualTo(predicted);
         }
     }
 }

@@ -60,7 +60,7 @@ final class Changes {
         throw new AssertionError("there is no leader");
     }
 
-    static void ask(Cluster cluster, Value.Reconfigure change) {
+    static void requestChange(Cluster cluster, Value.Reconfigure change) {
         cluster.step(leader(cluster).self(), new Input.Change(change));
     }
 

@@ -1,12 +1,12 @@
 package dev.multipaxos.core;
 
 import static dev.multipaxos.core.Changes.T;
-import static dev.multipaxos.core.Changes.ask;
 import static dev.multipaxos.core.Changes.change;
 import static dev.multipaxos.core.Changes.cluster;
 import static dev.multipaxos.core.Changes.join;
 import static dev.multipaxos.core.Changes.members;
 import static dev.multipaxos.core.Changes.parameters;
+import static dev.multipaxos.core.Changes.requestChange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.core.Message.Accepted;
@@ -37,7 +37,7 @@ class ChangingLeadersTest {
         join(cluster, 4);
         assertThat(cluster.replica(1).leaseUntil()).isEqualTo(USE);
         cluster.severed = flight -> flight.message() instanceof HeartbeatAck;
-        ask(cluster, change(cluster, 7, 1, 4));
+        requestChange(cluster, change(cluster, 7, 1, 4));
         for (int i = 0; i < T && cluster.replica(1).register().version() == 0; i++) {
             assertThat(cluster.replica(1).leaseUntil()).isEqualTo(USE);
             cluster.tick(1);

@@ -65,8 +65,8 @@ class ChangingMembersTest {
         final boolean zones; // If true, most changes assign random zones, and quorums count zones.
         final Cluster cluster;
         final int founders;
-        final Map<Integer, Cluster.Node> others = new HashMap<>(); // The inactive twin of each duplicated node.
-        final Set<Integer> gone = new HashSet<>(); // Removed nodes whose disks have been deleted.
+        final Map<Integer, Cluster.Node> inactiveTwins = new HashMap<>(); // The inactive twin of each duplicated node.
+        final Set<Integer> deletedNodes = new HashSet<>(); // Removed nodes whose disks have been deleted.
         final Map<Long, Long> acknowledgedBefore = new HashMap<>();
         final double loss;
         final double crashes;
@@ -75,7 +75,7 @@ class ChangingMembersTest {
         final double twins;
         final double slowDisk;
         final boolean[][] cut = new boolean[NODES_MAX + 1][NODES_MAX + 1];
-        final double handOvers;
+        final double transferRate;
         int nodes;
         long now;
         int values;
@@ -119,7 +119,7 @@ class ChangingMembersTest {
             changes = 0.005 + random.nextDouble() * 0.02;
             twins = random.nextInt(2) == 0 ? 0.003 : 0;
             slowDisk = random.nextDouble();
-            handOvers = random.nextBoolean() ? 0.01 : 0;
+            transferRate = random.nextBoolean() ? 0.01 : 0;
         }
 
         long run() {
@@ -136,7 +136,7 @@ class ChangingMembersTest {
             double dice = random.nextDouble();
             int id = 1 + random.nextInt(nodes);
             Cluster.Node node = cluster.node(id);
-            if (gone.contains(id)) {
+            if (deletedNodes.contains(id)) {
                 return;
             } else if (dice < crashes) {
                 if (node.isUp()) {
@@ -150,10 +150,10 @@ class ChangingMembersTest {
                 change(node);
             } else if (node.isUp() && isReleased(node) && random.nextInt(100) == 0) {
                 node.crash(0);
-                gone.add(id);
+                deletedNodes.add(id);
             } else if (dice < crashes + cuts + changes + twins) {
-                runAsOther(node);
-            } else if (node.isUp() && random.nextDouble() < handOvers) {
+                switchToTwin(node);
+            } else if (node.isUp() && random.nextDouble() < transferRate) {
                 cluster.step(id, new Input.HandOver(random.nextInt(nodes + 1)));
             } else if (dice < 0.65) {
                 deliverOne();
@@ -236,18 +236,18 @@ class ChangingMembersTest {
          * back. Initial members have no twins: their storage ids are pinned from the start, so their peers would reject
          * a twin.
          */
-        private void runAsOther(Cluster.Node node) {
+        private void switchToTwin(Cluster.Node node) {
             if (node.id <= founders) {
                 return;
             }
             node.crash(random.nextInt(1 + node.cache.size()));
-            Cluster.Node other = others.remove(node.id);
+            Cluster.Node other = inactiveTwins.remove(node.id);
             if (other == null) {
                 cluster.join(node.id, 100L * node.id + 1);
             } else {
                 cluster.put(other);
             }
-            others.put(node.id, node);
+            inactiveTwins.put(node.id, node);
             restart(node.id);
         }
 
@@ -297,7 +297,7 @@ class ChangingMembersTest {
             long holding = 0;
             for (Voter voter : said.members().voters()) {
                 Cluster.Node node = cluster.node(voter.node());
-                Cluster.Node other = others.get(voter.node());
+                Cluster.Node other = inactiveTwins.get(voter.node());
                 Cluster.Node named = other != null && other.storage == voter.storage() ? other : node;
                 holding |= named.durableChosenUpTo >= last ? said.members().bit(voter.node()) : 0;
             }
@@ -360,7 +360,7 @@ class ChangingMembersTest {
                 Arrays.fill(row, false);
             }
             for (Cluster.Node node : cluster.all()) {
-                if (!node.isUp() && !gone.contains(node.id)) {
+                if (!node.isUp() && !deletedNodes.contains(node.id)) {
                     restart(node.id);
                 }
                 if (node.isUp()) {
@@ -369,15 +369,15 @@ class ChangingMembersTest {
             }
             do {
                 cluster.settle();
-                for (Cluster.Node node : living()) { // Every node knows an address of every other node.
-                    for (Cluster.Node other : living()) {
+                for (Cluster.Node node : runningNodes()) { // Every node knows an address of every other node.
+                    for (Cluster.Node other : runningNodes()) {
                         cluster.step(node.id, new Input.Met(other.id, other.storage));
                     }
                 }
                 tickAll(100);
             } while (endTwins());
             List<Integer> leaders = new ArrayList<>();
-            for (Cluster.Node node : living()) {
+            for (Cluster.Node node : runningNodes()) {
                 if (node.replica().isLeader()) {
                     leaders.add(node.id);
                 }
@@ -400,7 +400,7 @@ class ChangingMembersTest {
             }
         }
 
-        private List<Cluster.Node> living() {
+        private List<Cluster.Node> runningNodes() {
             return cluster.all().stream().filter(Cluster.Node::isUp).toList();
         }
 
@@ -408,9 +408,9 @@ class ChangingMembersTest {
         private boolean endTwins() {
             Register register = cluster.register(Long.MAX_VALUE);
             boolean found = false;
-            for (Cluster.Node node : living()) {
+            for (Cluster.Node node : runningNodes()) {
                 if (register.storage(node.id) != 0 && register.storage(node.id) != node.storage) {
-                    runAsOther(node);
+                    switchToTwin(node);
                     found = true;
                 }
             }

@@ -39,7 +39,7 @@ final class Cluster {
         long storage; // 0 if the test does not use storage ids.
         final List<Record> disk = new ArrayList<>(); // Records that survive a crash.
         final List<Record> cache = new ArrayList<>(); // Records that are not yet durable.
-        final Set<Record> rotten =
+        final Set<Record> corruptRecords =
                 Collections.newSetFromMap(new IdentityHashMap<>()); // Unreadable records on the disk.
         final TreeMap<Long, Value> snapshot = new TreeMap<>(); // The slots that the latest snapshot covers.
         final TreeMap<Long, Value> executed = new TreeMap<>();
@@ -81,22 +81,22 @@ final class Cluster {
         /** {@return the state that a restart would recover from the disk} */
         private Durable replay(Replay.Execute execute) {
             Replay replay = new Replay(snapshot.size(), 0, register(snapshot.size()), execute);
-            Ballot behind = Ballot.ZERO;
+            Ballot promisedAfter = Ballot.ZERO;
             long first = 0; // The first slot of the current corrupt range.
             long last = 0;
             boolean damage = false;
             for (Record record : disk) {
                 long slot = 0;
-                Ballot before = behind;
+                Ballot before = promisedAfter;
                 if (record instanceof Record.Promised promise) {
-                    behind = promise.ballot();
+                    promisedAfter = promise.ballot();
                 } else if (record instanceof Record.Accepted vote) {
-                    behind = vote.ballot();
+                    promisedAfter = vote.ballot();
                     slot = vote.slot();
                 } else if (record instanceof Record.Chosen choice) {
                     slot = choice.slot();
                 }
-                if (rotten.contains(record)) {
+                if (corruptRecords.contains(record)) {
                     first = first == 0 || (slot != 0 && slot < first) ? slot : first;
                     last = Math.max(last, slot);
                     damage = true;
@@ -111,7 +111,7 @@ final class Cluster {
                 replay.record(record);
             }
             if (damage) {
-                replay.damaged(first, last, behind);
+                replay.damaged(first, last, promisedAfter);
             }
             return replay.finish();
         }
@@ -175,7 +175,7 @@ final class Cluster {
 
         @Override
         public void send(int to, Message message) {
-            checkSaid(this, message);
+            checkSentMessage(this, message);
             Flight flight = new Flight(id, storage, to, message);
             if (!severed.test(flight)) {
                 network.add(flight);
@@ -227,7 +227,7 @@ final class Cluster {
                 Value value = record instanceof Record.Accepted vote && vote.slot() == slot
                         ? vote.value()
                         : record instanceof Record.Chosen choice && choice.slot() == slot ? choice.value() : null;
-                if (value != null && rotten.contains(record)) {
+                if (value != null && corruptRecords.contains(record)) {
                     return null;
                 }
                 found = value == null ? found : value;
@@ -240,7 +240,7 @@ final class Cluster {
             List<Value> values = new ArrayList<>();
             long bytes = 0;
             for (long slot = fromSlot; slot <= toSlot; slot++) {
-                Value value = rotten.isEmpty() ? executed.get(slot) : intact(slot);
+                Value value = corruptRecords.isEmpty() ? executed.get(slot) : intact(slot);
                 if (value == null) {
                     break; // This node lacks the slot too.
                 }
@@ -460,7 +460,7 @@ final class Cluster {
 
     /** Makes the matching records unreadable on the disk of a node that is down. */
     void damage(int id, Predicate<Record> which) {
-        node(id).disk.stream().filter(which).forEach(node(id).rotten::add);
+        node(id).disk.stream().filter(which).forEach(node(id).corruptRecords::add);
     }
 
     /**
@@ -501,7 +501,7 @@ final class Cluster {
     }
 
     /** Checks that a node's durable state supports a message at the time when the node sends it. */
-    private void checkSaid(Node node, Message message) {
+    private void checkSentMessage(Node node, Message message) {
         if (message instanceof Accept accept) {
             checkOneValue(accept.slot(), accept.ballot(), accept.value());
         } else if (message instanceof Message.Accepted accepted) {
@@ -523,7 +523,7 @@ final class Cluster {
                     "node " + node.id + " reports that it holds slots up to " + holds.upTo()
                             + ", but its disk holds slots up to " + node.durableChosenUpTo);
             check(
-                    node.rotten.isEmpty()
+                    node.corruptRecords.isEmpty()
                             || holds.upTo() <= node.replay((slot, value) -> {}).executed(),
                     "node " + node.id + " reports that it holds slots up to " + holds.upTo()
                             + ", but a restart would not recover all of them");
@@ -571,9 +571,9 @@ final class Cluster {
                 "node " + node.id + " sent ballot " + ballot + ", but its durable promise is " + node.durablePromise);
     }
 
-    static void check(boolean holds, String otherwise) {
+    static void check(boolean holds, String failureMessage) {
         if (!holds) {
-            throw new AssertionError(otherwise);
+            throw new AssertionError(failureMessage);
         }
     }
 }

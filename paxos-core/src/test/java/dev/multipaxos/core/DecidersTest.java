@@ -1,13 +1,13 @@
 package dev.multipaxos.core;
 
 import static dev.multipaxos.core.Changes.T;
-import static dev.multipaxos.core.Changes.ask;
 import static dev.multipaxos.core.Changes.change;
 import static dev.multipaxos.core.Changes.cluster;
 import static dev.multipaxos.core.Changes.join;
 import static dev.multipaxos.core.Changes.leader;
 import static dev.multipaxos.core.Changes.members;
 import static dev.multipaxos.core.Changes.proposeSome;
+import static dev.multipaxos.core.Changes.requestChange;
 import static dev.multipaxos.core.Changes.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -66,10 +66,10 @@ class DecidersTest {
         cluster.elect(2);
         cluster.settle();
         join(cluster, 4);
-        int[] hears = {0, 1, 4, 3}; // The only receiver of each slot's Accept.
+        int[] receivers = {0, 1, 4, 3}; // The only receiver of each slot's Accept.
         cluster.severed = flight -> flight.message() instanceof Holds
                 || flight.message() instanceof Heartbeat
-                || (flight.message() instanceof Accept accept && flight.to() != hears[(int) accept.slot()]);
+                || (flight.message() instanceof Accept accept && flight.to() != receivers[(int) accept.slot()]);
         proposeChange(cluster, 2, 4);
         tickUntilOpen(cluster, 2);
         cluster.propose(2, "by 4");
@@ -145,7 +145,7 @@ class DecidersTest {
         cluster.settle();
         join(cluster, 4);
         cluster.severed = flight -> flight.from() == 2 || flight.from() == 3 || flight.message() instanceof Promise;
-        ask(cluster, change(cluster, 7, 1, 4));
+        requestChange(cluster, change(cluster, 7, 1, 4));
         cluster.propose(1, "by 1 and 4");
         cluster.settle();
         assertThat(cluster.replica(1).votes(1)).isEqualTo(0b1001);
@@ -202,7 +202,7 @@ class DecidersTest {
         Cluster cluster = cluster(8, 1);
         cluster.elect(1);
         join(cluster, 4);
-        ask(cluster, change(cluster, 7, 4));
+        requestChange(cluster, change(cluster, 7, 4));
         cluster.tickAll(8 * T);
         assertThat(leader(cluster).self()).isEqualTo(4);
         cluster.crash(4);
@@ -256,7 +256,9 @@ class DecidersTest {
         cluster.severed = flight -> flight.message() instanceof Accept;
         cluster.elect(1);
         cluster.step(1, new Input.Met(4, 401));
-        ask(cluster, new Value.Reconfigure(8, 0, voters(1, 2, 3, 4))); // This makes node 1 send a Prepare to the twin.
+        requestChange(
+                cluster,
+                new Value.Reconfigure(8, 0, voters(1, 2, 3, 4))); // This makes node 1 send a Prepare to the twin.
         for (int i = 0; i < 2 * cluster.parameters.heartbeatTicks(); i++) {
             cluster.tick(1);
             cluster.settle();

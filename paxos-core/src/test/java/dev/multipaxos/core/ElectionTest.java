@@ -10,11 +10,11 @@ class ElectionTest {
     private static final int T = 20;
 
     private final Parameters parameters = new Parameters(8, 16, 4, T, 0, 1 << 10, 1 << 20, 1 << 20);
-    private final Members members = Founders.members(1, parameters, Configuration.majority(1, 2, 3));
-    private final Election election = new Election(1, parameters, members, Founders.learner(members));
+    private final Members members = InitialMembers.members(1, parameters, Configuration.majority(1, 2, 3));
+    private final Election election = new Election(1, parameters, members, InitialMembers.learner(members));
 
     /** {@return the number of ticks from the leader's last message until the node campaigns} */
-    private int patience(Ballot leader) {
+    private int ticksUntilCampaign(Ballot leader) {
         election.onLeader(leader);
         Election.State now = election.state();
         int ticks = 0;
@@ -34,16 +34,16 @@ class ElectionTest {
 
     @Test
     void one_leader_failure_and_one_contested_election_do_not_increase_the_election_timeout() {
-        assertThat(patience(new Ballot(1, 2))).isEqualTo(T);
-        assertThat(patience(new Ballot(2, 3))).isEqualTo(T);
-        assertThat(patience(new Ballot(3, 2))).isEqualTo(T);
+        assertThat(ticksUntilCampaign(new Ballot(1, 2))).isEqualTo(T);
+        assertThat(ticksUntilCampaign(new Ballot(2, 3))).isEqualTo(T);
+        assertThat(ticksUntilCampaign(new Ballot(3, 2))).isEqualTo(T);
     }
 
     @Test
     void repeated_elections_increase_the_election_timeout_up_to_a_maximum() {
         int before = T;
         for (int round = 1; round < 100; round++) {
-            int now = patience(new Ballot(round, 2 + round % 2));
+            int now = ticksUntilCampaign(new Ballot(round, 2 + round % 2));
             assertThat(now).isBetween(before, 8 * T);
             before = now;
         }
@@ -57,7 +57,7 @@ class ElectionTest {
             election.prepare(own);
             own = election.nextBallot(own);
         }
-        assertThat(patience(new Ballot(100, 2))).isEqualTo(8 * T);
+        assertThat(ticksUntilCampaign(new Ballot(100, 2))).isEqualTo(8 * T);
     }
 
     @Test
@@ -65,8 +65,8 @@ class ElectionTest {
         election.onLeader(new Ballot(1, 2));
         election.prepare(new Ballot(1, 2)); // This node campaigns with ballot 2.1.
         election.onLeader(new Ballot(2, 3));
-        assertThat(patience(new Ballot(3, 2))).isEqualTo(T);
-        assertThat(patience(new Ballot(4, 2))).isEqualTo(2 * T);
+        assertThat(ticksUntilCampaign(new Ballot(3, 2))).isEqualTo(T);
+        assertThat(ticksUntilCampaign(new Ballot(4, 2))).isEqualTo(2 * T);
     }
 
     @Test
@@ -76,7 +76,7 @@ class ElectionTest {
         }
         Ballot last = new Ballot(99, 2);
         follow(last, 300 * T);
-        assertThat(patience(last)).isEqualTo(T);
+        assertThat(ticksUntilCampaign(last)).isEqualTo(T);
         Election.State calm = election.state();
         follow(last, 1);
         election.onLeader(last);

@@ -26,9 +26,9 @@ class FetchTest {
             fetch.onRepeated();
         }
 
-        fetch.rest();
+        fetch.reset();
 
-        assertThat(fetch.isInVain()).isFalse();
+        assertThat(fetch.isUnanswered()).isFalse();
         assertThat(ticksUntilRequest()).isEqualTo(3);
     }
 }

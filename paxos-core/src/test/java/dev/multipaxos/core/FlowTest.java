@@ -170,7 +170,7 @@ class FlowTest {
 
     @Test
     void a_distant_member_fetches_more_than_one_chunk_per_round_trip() {
-        int way = 4; // In ticks. A round trip is longer than the heartbeat interval.
+        int oneWayDelay = 4; // In ticks. A round trip is longer than the heartbeat interval.
         Cluster far = new Cluster(Configuration.majority(1, 2, 3), new Parameters(64, 128, 5, 25, 1, 1024, 1 << 20, 0));
         far.elect(1);
         far.settle();
@@ -182,15 +182,16 @@ class FlowTest {
         }
         far.restart(3);
         Map<Long, Integer> asked = new TreeMap<>(); // Request counts, keyed by first slot.
-        Deque<List<Cluster.Flight>> underWay = new ArrayDeque<>();
+        Deque<List<Cluster.Flight>> inFlight = new ArrayDeque<>();
         int ticks = 0;
-        while (far.replica(3).chosenUpTo() + 2L * way < far.replica(1).chosenUpTo() && ticks < SLOTS) {
+        while (far.replica(3).chosenUpTo() + 2L * oneWayDelay < far.replica(1).chosenUpTo() && ticks < SLOTS) {
             far.nodes().forEach(node -> far.tick(node.id));
             far.propose(1, text + "tick " + ticks++);
             far.deliverAll(flight -> flight.from() != 3 && flight.to() != 3);
-            underWay.add(List.copyOf(far.network));
+            inFlight.add(List.copyOf(far.network));
             far.network.clear();
-            for (Cluster.Flight flight : underWay.size() > way ? underWay.remove() : List.<Cluster.Flight>of()) {
+            for (Cluster.Flight flight :
+                    inFlight.size() > oneWayDelay ? inFlight.remove() : List.<Cluster.Flight>of()) {
                 if (flight.message() instanceof Message.CatchUpRequest request) {
                     asked.merge(request.fromSlot(), 1, Integer::sum);
                 }

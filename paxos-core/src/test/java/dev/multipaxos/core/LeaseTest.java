@@ -27,7 +27,7 @@ class LeaseTest {
     }
 
     /** Ticks the leader until it requests leases, and returns the requests, which are still in flight. */
-    private static List<Cluster.Flight> ask(Cluster cluster, int leader) {
+    private static List<Cluster.Flight> requestLeases(Cluster cluster, int leader) {
         cluster.settle();
         while (cluster.network.isEmpty()) {
             cluster.tick(leader);
@@ -42,7 +42,7 @@ class LeaseTest {
         cluster.settle();
         now(cluster, 1, 1_000);
         now(cluster, 2, 50); // Node 2 has a different clock.
-        List<Cluster.Flight> asked = ask(cluster, 1);
+        List<Cluster.Flight> asked = requestLeases(cluster, 1);
         now(cluster, 1, 1_040);
         assertThat(cluster.replica(1).leaseUntil())
                 .as("the lease from the election at time 0")
@@ -60,7 +60,7 @@ class LeaseTest {
         for (int granter = 2; granter <= 4; granter++) {
             int only = granter;
             now(cluster, 1, 10L * granter);
-            ask(cluster, 1);
+            requestLeases(cluster, 1);
             cluster.drop(flight -> flight.to() != 1 && flight.to() != only);
         }
         cluster.settle();
@@ -74,7 +74,7 @@ class LeaseTest {
         Cluster all = cluster(new Configuration(new Quorums(3, 3, 1), 1, 2, 3));
         all.elect(1);
         now(all, 1, 10);
-        ask(all, 1);
+        requestLeases(all, 1);
         all.drop(flight -> flight.to() == 2);
         all.settle();
         assertThat(all.replica(1).leaseUntil()).isEqualTo(10 + USE);
@@ -83,14 +83,14 @@ class LeaseTest {
         one.elect(1);
         one.settle();
         now(one, 1, 10);
-        ask(one, 1);
+        requestLeases(one, 1);
         one.drop(flight -> flight.to() == 2);
         one.settle();
         assertThat(one.replica(1).leaseUntil())
                 .as("the lease from the election")
                 .isEqualTo(USE);
         now(one, 1, 20);
-        ask(one, 1);
+        requestLeases(one, 1);
         one.settle();
         assertThat(one.replica(1).leaseUntil()).isEqualTo(20 + USE);
     }
@@ -101,7 +101,7 @@ class LeaseTest {
         cluster.elect(1);
         cluster.settle();
         now(cluster, 2, 1_000);
-        ask(cluster, 1);
+        requestLeases(cluster, 1);
         cluster.settle(); // The lease is granted until 1100.
         Ballot old = cluster.replica(1).ballot();
         Ballot higher = new Ballot(old.round() + 7, 3);
@@ -131,7 +131,7 @@ class LeaseTest {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3));
         cluster.elect(1);
         now(cluster, 2, 1_000);
-        ask(cluster, 1);
+        requestLeases(cluster, 1);
         cluster.settle();
         for (int i = 0; i < 5 * Parameters.DEFAULT.electionTicks(); i++) {
             cluster.tick(2);
@@ -178,22 +178,22 @@ class LeaseTest {
         cluster.step(2, new Input.MayGrantLeases(LENGTH - 1));
         cluster.elect(1);
         cluster.settle();
-        cluster.step(2, new Input.Received(1, asking(cluster.replica(1).ballot())));
+        cluster.step(2, new Input.Received(1, leaseRequest(cluster.replica(1).ballot())));
         assertThat(acks(cluster))
                 .containsExactly(new HeartbeatAck(cluster.replica(1).ballot(), 0, 0));
         cluster.network.clear();
 
         cluster.step(2, new Input.MayGrantLeases(LENGTH));
-        cluster.step(2, new Input.Received(1, asking(cluster.replica(1).ballot())));
+        cluster.step(2, new Input.Received(1, leaseRequest(cluster.replica(1).ballot())));
         Ballot another = new Ballot(cluster.replica(1).ballot().round() + 1, 3);
-        cluster.step(2, new Input.Received(3, asking(another))); // Other nodes have elected node 3.
+        cluster.step(2, new Input.Received(3, leaseRequest(another))); // Other nodes have elected node 3.
         assertThat(acks(cluster))
                 .containsExactly(
                         new HeartbeatAck(cluster.replica(1).ballot(), 0, 0, LENGTH, 77),
                         new HeartbeatAck(another, 0, 0));
     }
 
-    private static Heartbeat asking(Ballot ballot) {
+    private static Heartbeat leaseRequest(Ballot ballot) {
         return new Heartbeat(ballot, 0, 0, 0, LENGTH, 77);
     }
 
@@ -246,7 +246,7 @@ class LeaseTest {
         cluster.elect(1);
         now(cluster, 1, 10);
         now(cluster, 2, 20);
-        ask(cluster, 1);
+        requestLeases(cluster, 1);
         cluster.settle();
         for (int id = 1; id <= 3; id++) {
             Replica replica = cluster.replica(id);

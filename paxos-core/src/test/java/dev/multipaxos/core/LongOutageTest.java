@@ -18,7 +18,7 @@ class LongOutageTest {
 
     private final Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), PARAMETERS);
 
-    private void aloneForHours(int... members) {
+    private void isolateForHours(int... members) {
         cluster.stepsMax = Long.MAX_VALUE;
         cluster.severed = flight -> flight.from() != flight.to();
         for (int member : members) {
@@ -31,7 +31,7 @@ class LongOutageTest {
     }
 
     /** Asserts that the cluster soon has a leader and that every member executes a new command. */
-    private void goesOnSoon() {
+    private void assertRecoversSoon() {
         for (int i = 0; i < SOON; i++) {
             cluster.tickAll(1);
         }
@@ -49,8 +49,8 @@ class LongOutageTest {
         cluster.elect(1);
         cluster.settle();
         Ballot led = cluster.replica(1).promised();
-        aloneForHours(3);
-        goesOnSoon();
+        isolateForHours(3);
+        assertRecoversSoon();
         assertThat(cluster.replica(1).leader()).isEqualTo(1);
         assertThat(cluster.replica(3).promised()).isEqualTo(led);
     }
@@ -59,13 +59,13 @@ class LongOutageTest {
     void an_isolated_leader_rejoins_as_follower_or_leader() {
         cluster.elect(1);
         cluster.settle();
-        aloneForHours(1);
-        goesOnSoon();
+        isolateForHours(1);
+        assertRecoversSoon();
     }
 
     @Test
     void members_that_were_all_isolated_elect_a_leader() {
-        aloneForHours(1, 2, 3);
-        goesOnSoon();
+        isolateForHours(1, 2, 3);
+        assertRecoversSoon();
     }
 }

@@ -20,7 +20,7 @@ class ProposerTest {
     private final Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), parameters);
 
     /** Elects node 1, proposes values up to its in-flight limit, and drops all its messages. */
-    private void proposeInVain() {
+    private void proposeWithoutDelivery() {
         cluster.elect(1);
         cluster.settle();
         for (int i = 0; cluster.replica(1).openSlots() > 0; i++) {
@@ -31,7 +31,7 @@ class ProposerTest {
 
     @Test
     void a_retransmission_contains_one_chunk_of_the_lowest_slots() {
-        proposeInVain();
+        proposeWithoutDelivery();
         for (int i = 0; i < 3 * parameters.heartbeatTicks() && repeated().size() < 3; i++) {
             cluster.network.clear();
             cluster.tick(1);
@@ -48,7 +48,7 @@ class ProposerTest {
 
     @Test
     void slots_that_a_peer_reports_as_chosen_no_longer_count_as_in_flight() {
-        proposeInVain();
+        proposeWithoutDelivery();
         assertThat(cluster.replica(1).openSlots()).isZero();
         cluster.step(1, new Input.Received(2, new CatchUpReply(1, List.of(value(TEXT + 0), value(TEXT + 1)), 2)));
         assertThat(cluster.replica(1).openSlots()).isPositive();

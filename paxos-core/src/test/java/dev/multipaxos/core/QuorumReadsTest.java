@@ -61,32 +61,32 @@ class QuorumReadsTest {
     @Test
     void a_read_needs_a_quorum_of_the_configuration_that_governs_the_slot_after_the_reported_one() {
         Parameters parameters = Changes.parameters(4);
-        Members members = Founders.members(9, parameters, Configuration.majority(1));
+        Members members = InitialMembers.members(9, parameters, Configuration.majority(1));
         members.install(3, members.register().after(1, new Value.Reconfigure(7, 0, Configuration.majority(2))));
         ReplicatedLog log = new ReplicatedLog(16, 0);
         Learner learner = new Learner(log, members, Durable.EMPTY);
-        List<String> said = new ArrayList<>();
+        List<String> emitted = new ArrayList<>();
         Effects effects = (Effects) Proxy.newProxyInstance(
                 Effects.class.getClassLoader(), new Class<?>[] {Effects.class}, (proxy, method, given) -> {
-                    said.add(method.getName() + " " + given[0] + (given.length > 1 ? " " + given[1] : ""));
+                    emitted.add(method.getName() + " " + given[0] + (given.length > 1 ? " " + given[1] : ""));
                     return null;
                 });
         learner.install(3, effects);
-        said.clear();
+        emitted.clear();
         QuorumReads reads = new QuorumReads(9, parameters, members, log, learner);
         reads.onRead(7);
         reads.endTurn(effects);
         reads.onReply(1, new QuorumReadReply(7, 4));
         reads.endTurn(effects);
-        assertThat(said).as("slot 4 is not executed yet").containsExactly("send 1 QuorumRead[round=7]");
+        assertThat(emitted).as("slot 4 is not executed yet").containsExactly("send 1 QuorumRead[round=7]");
 
         learner.install(4, effects);
-        said.clear();
+        emitted.clear();
         reads.endTurn(effects);
-        assertThat(said).containsExactly("send 2 QuorumRead[round=8]");
+        assertThat(emitted).containsExactly("send 2 QuorumRead[round=8]");
         reads.onReply(2, new QuorumReadReply(8, 4));
         reads.endTurn(effects);
-        assertThat(said).containsExactly("send 2 QuorumRead[round=8]", "readReady 7 4");
+        assertThat(emitted).containsExactly("send 2 QuorumRead[round=8]", "readReady 7 4");
     }
 
     @Test

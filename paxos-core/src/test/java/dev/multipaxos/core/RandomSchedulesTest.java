@@ -60,8 +60,8 @@ class RandomSchedulesTest {
 
     private static final class Run {
         final SplittableRandom random;
-        final SplittableRandom handing; // A separate generator, so that transfers do not alter the other runs.
-        final double handOvers;
+        final SplittableRandom transferRandom; // A separate generator, so that transfers do not alter the other runs.
+        final double transferRate;
         final boolean isHosted;
         final Cluster cluster;
         final int size;
@@ -74,12 +74,12 @@ class RandomSchedulesTest {
         final double cuts;
         final double slowDisk;
         final double mutes;
-        final double camps;
-        final boolean[] inCamp;
-        int campEvents;
+        final double partitionRate;
+        final boolean[] onLeaderSide;
+        int partitionEvents;
         final double keeps;
-        final int rotting; // The only node whose disk corrupts records, or 0.
-        boolean hasRotted;
+        final int corruptNode; // The only node whose disk corrupts records, or 0.
+        boolean hasCorruption;
         final double installs;
         final Set<String> muted = new HashSet<>(); // Message types that temporarily do not reach a node.
         final List<Cluster.Flight> kept = new ArrayList<>(); // Old messages that are redelivered much later.
@@ -89,8 +89,8 @@ class RandomSchedulesTest {
         Run(long seed, boolean isHosted) {
             this.isHosted = isHosted;
             random = new SplittableRandom(seed);
-            handing = new SplittableRandom(-seed);
-            handOvers = seed % 4 == 3 ? 0.01 : 0;
+            transferRandom = new SplittableRandom(-seed);
+            transferRate = seed % 4 == 3 ? 0.01 : 0;
             size = 1 + random.nextInt(5);
             int alpha = 1 + random.nextInt(8);
             int heartbeat = 1 + random.nextInt(4);
@@ -124,12 +124,12 @@ class RandomSchedulesTest {
             cuts = random.nextInt(2) == 0 ? random.nextDouble() * 0.02 : 0;
             slowDisk = random.nextDouble();
             mutes = random.nextInt(2) == 0 ? random.nextDouble() * 0.02 : 0;
-            camps = random.nextInt(2) == 0 ? 0.005 : 0;
-            inCamp = new boolean[size + 1];
+            partitionRate = random.nextInt(2) == 0 ? 0.005 : 0;
+            onLeaderSide = new boolean[size + 1];
             keeps = random.nextInt(2) == 0 ? random.nextDouble() * 0.3 : 0;
             boolean othersElect = size >= 3 && quorums.phase1() < size; // Otherwise lost records may be unrecoverable.
             installs = random.nextInt(3) == 0 ? 0.005 : 0;
-            rotting = othersElect && random.nextInt(2) == 0 ? 1 + random.nextInt(size) : 0;
+            corruptNode = othersElect && random.nextInt(2) == 0 ? 1 + random.nextInt(size) : 0;
         }
 
         long run() {
@@ -142,23 +142,26 @@ class RandomSchedulesTest {
         }
 
         private void event() {
-            if (campEvents > 0) {
-                campEvents--;
+            if (partitionEvents > 0) {
+                partitionEvents--;
                 if (random.nextInt(20) == 0) {
-                    whisper();
+                    redeliverOldPreVote();
                 }
-            } else if (random.nextDouble() < camps) {
-                campEvents = pitchCamp() ? 500 + random.nextInt(1_500) : 0;
+            } else if (random.nextDouble() < partitionRate) {
+                partitionEvents = partitionLeader() ? 500 + random.nextInt(1_500) : 0;
             }
             double dice = random.nextDouble();
             int id = 1 + random.nextInt(size);
             Cluster.Node node = cluster.node(id);
-            if (node.isUp() && handOvers > 0 && handing.nextDouble() < handOvers) {
-                cluster.step(id, new Input.HandOver(handing.nextInt(size + 1)));
+            if (node.isUp() && transferRate > 0 && transferRandom.nextDouble() < transferRate) {
+                cluster.step(id, new Input.HandOver(transferRandom.nextInt(size + 1)));
             }
-            if (isHosted && node.isUp() && handing.nextInt(20) == 0) {
+            if (isHosted && node.isUp() && transferRandom.nextInt(20) == 0) {
                 cluster.step(
-                        id, handing.nextInt(4) == 0 ? new Input.LeaderLost(handing.nextBoolean()) : new Input.Shed());
+                        id,
+                        transferRandom.nextInt(4) == 0
+                                ? new Input.LeaderLost(transferRandom.nextBoolean())
+                                : new Input.Shed());
             }
             if (dice < crashes) {
                 if (node.isUp()) {
@@ -183,7 +186,7 @@ class RandomSchedulesTest {
                     restart(id);
                 }
             } else if (dice < 0.72) {
-                if (campEvents == 0 || !inCamp[id] || random.nextInt(8) == 0) {
+                if (partitionEvents == 0 || !onLeaderSide[id] || random.nextInt(8) == 0) {
                     cluster.tick(id);
                 }
             } else if (dice < 0.84) {
@@ -221,13 +224,13 @@ class RandomSchedulesTest {
          * receives no message from the new leader, but can learn the values that the new leader gets chosen. The old
          * leader thus learns chosen values that it never proposed.
          */
-        private boolean pitchCamp() {
-            Arrays.fill(inCamp, false);
+        private boolean partitionLeader() {
+            Arrays.fill(onLeaderSide, false);
             boolean pitched = false;
             for (Cluster.Node node : cluster.nodes()) {
                 if (!pitched && node.isUp() && node.replica().isLeader()) {
-                    inCamp[node.id] = true;
-                    inCamp[1 + random.nextInt(size)] |= random.nextBoolean();
+                    onLeaderSide[node.id] = true;
+                    onLeaderSide[1 + random.nextInt(size)] |= random.nextBoolean();
                     pitched = true;
                 }
             }
@@ -238,18 +241,18 @@ class RandomSchedulesTest {
          * Redelivers a pre-vote of the first campaign. The response reveals the chosen prefix to the partitioned
          * leader.
          */
-        private void whisper() {
+        private void redeliverOldPreVote() {
             int from = 1 + random.nextInt(size);
             int to = 1 + random.nextInt(size);
-            if (inCamp[from] && !inCamp[to] && cluster.node(to).isUp()) {
+            if (onLeaderSide[from] && !onLeaderSide[to] && cluster.node(to).isUp()) {
                 cluster.deliver(new Cluster.Flight(from, to, new Message.PreVote(new Ballot(1, from), 0)));
             }
         }
 
-        private boolean crossesCamp(Cluster.Flight flight) {
+        private boolean crossesPartition(Cluster.Flight flight) {
             Message message = flight.message();
-            return campEvents > 0
-                    && inCamp[flight.from()] != inCamp[flight.to()]
+            return partitionEvents > 0
+                    && onLeaderSide[flight.from()] != onLeaderSide[flight.to()]
                     && !(message instanceof Message.PreVote)
                     && !(message instanceof Message.PreVoteReply)
                     && !(message instanceof Message.CatchUpRequest)
@@ -263,8 +266,8 @@ class RandomSchedulesTest {
         }
 
         private void restart(int id) {
-            if (id == rotting && random.nextBoolean()) {
-                rot(cluster.node(id));
+            if (id == corruptNode && random.nextBoolean()) {
+                corruptJournal(cluster.node(id));
             }
             cluster.restart(id);
             executed[id] = cluster.node(id).lastExecuted;
@@ -287,12 +290,12 @@ class RandomSchedulesTest {
         }
 
         /** Corrupts a range of the journal, usually near its end. */
-        private void rot(Cluster.Node node) {
+        private void corruptJournal(Cluster.Node node) {
             int records = node.disk.size();
             int from = records - 1 - random.nextInt(1 + random.nextInt(1 + records));
             for (int i = Math.max(0, from); i < Math.min(records, from + 1 + random.nextInt(6)); i++) {
-                node.rotten.add(node.disk.get(i));
-                hasRotted = true;
+                node.corruptRecords.add(node.disk.get(i));
+                hasCorruption = true;
             }
         }
 
@@ -319,7 +322,7 @@ class RandomSchedulesTest {
                 }
             }
             if (cut[flight.from()][flight.to()]
-                    || crossesCamp(flight)
+                    || crossesPartition(flight)
                     || isMuted(flight)
                     || random.nextDouble() < loss) {
                 cluster.network.remove(index);
@@ -346,7 +349,7 @@ class RandomSchedulesTest {
         private void heal() {
             cluster.syncAtOnce = true;
             cluster.executeAtOnce = true;
-            int away = hasRotted ? 0 : random.nextInt(1 + size - needed);
+            int away = hasCorruption ? 0 : random.nextInt(1 + size - needed);
             for (Cluster.Node node : cluster.nodes()) {
                 if (away > 0 && random.nextInt(size) < size - needed) {
                     away--;

@@ -101,7 +101,7 @@ class ReachabilityTest {
         return new WeakReference<>(value.commands().array());
     }
 
-    private static void awaitGone(WeakReference<?> watched) {
+    private static void awaitCollected(WeakReference<?> watched) {
         while (!watched.refersTo(null)) {
             System.gc();
             LockSupport.parkNanos(1_000_000);
@@ -124,7 +124,7 @@ class ReachabilityTest {
         assertThat(follower.driver.replica().logBytes()).isEqualTo(100);
         accept(follower, SECOND, 1, 30);
         assertThat(follower.driver.replica().logBytes()).isEqualTo(30);
-        awaitGone(replaced);
+        awaitCollected(replaced);
         assertThat(follower.driver.replica().value(1)).isNotNull();
     }
 
@@ -132,8 +132,8 @@ class ReachabilityTest {
     void a_value_with_a_stale_ballot_or_a_slot_too_far_ahead_is_released() {
         Node follower = new Node(1, 2, 3);
         accept(follower, SECOND, 1, 10);
-        awaitGone(accept(follower, FIRST, 2, 100));
-        awaitGone(accept(follower, SECOND, 1_000_000, 100));
+        awaitCollected(accept(follower, FIRST, 2, 100));
+        awaitCollected(accept(follower, SECOND, 1_000_000, 100));
         assertThat(follower.driver.replica().logBytes()).isEqualTo(10);
     }
 
@@ -143,7 +143,7 @@ class ReachabilityTest {
         WeakReference<byte[]> replaced = accept(follower, FIRST, 1, 100);
         follower.receive(1, new CatchUpReply(1, List.of(value(30)), 1));
         assertThat(follower.driver.replica().logBytes()).isEqualTo(30);
-        awaitGone(replaced);
+        awaitCollected(replaced);
     }
 
     @Test
@@ -155,7 +155,7 @@ class ReachabilityTest {
         follower.receive(1, new Heartbeat(FIRST, 1, 1, 0));
         assertThat(follower.driver.replica().clearedUpTo()).isEqualTo(1);
         assertThat(follower.driver.replica().logBytes()).isZero();
-        awaitGone(cleared);
+        awaitCollected(cleared);
     }
 
     @Test
@@ -165,7 +165,7 @@ class ReachabilityTest {
         follower.driver.handle(new Input.Installed(5));
         follower.turn();
         assertThat(follower.driver.replica().logBytes()).isZero();
-        awaitGone(below);
+        awaitCollected(below);
     }
 
     /**
@@ -208,7 +208,7 @@ class ReachabilityTest {
             leader.receive(1, new Message.HeartbeatAck(ballot, 1, 0));
         }
         assertThat(leader.driver.replica().isLeader()).isTrue();
-        merged.forEach(ReachabilityTest::awaitGone);
+        merged.forEach(ReachabilityTest::awaitCollected);
     }
 
     @Test
@@ -218,19 +218,19 @@ class ReachabilityTest {
         List<WeakReference<byte[]>> merged = lead(leader);
         accept(leader, new Ballot(9, 3), 1, 30);
         assertThat(leader.driver.replica().isLeader()).isFalse();
-        merged.forEach(ReachabilityTest::awaitGone);
+        merged.forEach(ReachabilityTest::awaitCollected);
     }
 
     @Test
     void a_value_in_a_message_that_waits_for_the_disk_is_released_after_sending() {
         Node follower = new Node(1, 2, 3);
-        WeakReference<byte[]> told = accept(follower, FIRST, 1, 100);
+        WeakReference<byte[]> inPromise = accept(follower, FIRST, 1, 100);
         follower.hangs = true;
         follower.receive(3, new Message.Prepare(SECOND, 1)); // The promise carries the value and waits for the disk.
         accept(follower, SECOND, 1, 30);
         follower.hangs = false;
         follower.turn();
         assertThat(follower.driver.held()).isEqualTo(Driver.Held.NOTHING);
-        awaitGone(told);
+        awaitCollected(inPromise);
     }
 }

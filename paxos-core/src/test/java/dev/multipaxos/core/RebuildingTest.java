@@ -249,13 +249,13 @@ class RebuildingTest {
         cluster.propose(1, "more");
         cluster.settle();
         assertThat(cluster.replica(3).slotOut()).isEqualTo(12);
-        assertThat(holdsSaid()).as("held in the journal").isEqualTo(3);
+        assertThat(reportedHolds()).as("held in the journal").isEqualTo(3);
         cluster.node(3).takeSnapshot();
         cluster.step(3, new Input.Snapshotted(11));
-        assertThat(holdsSaid()).as("held in the snapshot").isEqualTo(11);
+        assertThat(reportedHolds()).as("held in the snapshot").isEqualTo(11);
     }
 
-    private long holdsSaid() {
+    private long reportedHolds() {
         for (int i = 0; i < 2 * cluster.parameters.heartbeatTicks(); i++) {
             cluster.tick(3);
         }

@@ -1,13 +1,13 @@
 package dev.multipaxos.core;
 
 import static dev.multipaxos.core.Changes.T;
-import static dev.multipaxos.core.Changes.ask;
 import static dev.multipaxos.core.Changes.change;
 import static dev.multipaxos.core.Changes.cluster;
 import static dev.multipaxos.core.Changes.join;
 import static dev.multipaxos.core.Changes.leader;
 import static dev.multipaxos.core.Changes.members;
 import static dev.multipaxos.core.Changes.proposeSome;
+import static dev.multipaxos.core.Changes.requestChange;
 import static dev.multipaxos.core.Changes.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +25,7 @@ class ReconfigurationTest {
         proposeSome(cluster, "before");
         cluster.crash(3);
         join(cluster, 4);
-        ask(cluster, change(cluster, 7, 1, 2, 4));
+        requestChange(cluster, change(cluster, 7, 1, 2, 4));
         cluster.tickAll(8 * T);
         for (int node : new int[] {1, 2, 4}) {
             assertThat(members(cluster, node)).containsExactly(1, 2, 4);
@@ -45,7 +45,7 @@ class ReconfigurationTest {
         cluster.elect(1);
         join(cluster, 4);
         cluster.crash(4);
-        ask(cluster, change(cluster, 7, 1, 2, 3, 4));
+        requestChange(cluster, change(cluster, 7, 1, 2, 3, 4));
         cluster.tickAll(4 * T);
         assertThat(cluster.replica(1).awaited()).isEqualTo(new Awaited(4, 0));
         assertThat(cluster.choices).isEmpty();
@@ -62,7 +62,7 @@ class ReconfigurationTest {
         cluster.elect(1);
         cluster.tickAll(T);
         cluster.crash(3);
-        ask(cluster, change(cluster, 7, 1, 3));
+        requestChange(cluster, change(cluster, 7, 1, 3));
         cluster.tickAll(4 * T);
         assertThat(cluster.replica(1).awaited()).isEqualTo(new Awaited(3, 0));
         proposeSome(cluster, "goes on");
@@ -99,7 +99,7 @@ class ReconfigurationTest {
         }
         cluster.severed = flight -> flight.to() == 4 && flight.message() instanceof Message.CatchUpReply;
         join(cluster, 4);
-        ask(cluster, change(cluster, 7, 1, 4));
+        requestChange(cluster, change(cluster, 7, 1, 4));
         cluster.tickAll(4 * T);
         assertThat(cluster.replica(1).awaited()).isEqualTo(new Awaited(4, 12));
         cluster.severed = flight -> false;
@@ -116,7 +116,7 @@ class ReconfigurationTest {
         join(cluster, 3);
         join(cluster, 4);
         cluster.severed = flight -> flight.from() > 2 && flight.message() instanceof Message.Holds;
-        ask(cluster, change(cluster, 7, 3, 4));
+        requestChange(cluster, change(cluster, 7, 3, 4));
         cluster.tickAll(8 * T);
         assertThat(members(cluster, 1)).containsExactly(3, 4);
         assertThat(cluster.replica(1).register().isSettled()).isFalse();
@@ -133,7 +133,7 @@ class ReconfigurationTest {
         join(cluster, 4);
         cluster.severed =
                 flight -> flight.message() instanceof Message.Accept accept && accept.value() instanceof Value.Settled;
-        ask(cluster, change(cluster, 7, 1, 2, 4));
+        requestChange(cluster, change(cluster, 7, 1, 2, 4));
         cluster.tickAll(4 * T);
         Replica next = cluster.replica(2);
         assertThat(next.register().isSettled()).isFalse();
@@ -152,7 +152,7 @@ class ReconfigurationTest {
         for (int node = 4; node <= 6; node++) {
             join(cluster, node);
         }
-        ask(cluster, change(cluster, 7, 4, 5, 6));
+        requestChange(cluster, change(cluster, 7, 4, 5, 6));
         cluster.tickAll(16 * T);
         for (int node = 1; node <= 3; node++) {
             assertThat(cluster.replica(node).register().isSettled()).isTrue();
@@ -170,13 +170,13 @@ class ReconfigurationTest {
         cluster.elect(1);
         proposeSome(cluster, "one");
         join(cluster, 2);
-        ask(cluster, change(cluster, 7, 2));
+        requestChange(cluster, change(cluster, 7, 2));
         cluster.tickAll(8 * T);
         assertThat(leader(cluster).self()).isEqualTo(2);
         cluster.crash(1);
         join(cluster, 3);
         join(cluster, 4);
-        ask(cluster, change(cluster, 8, 2, 3, 4));
+        requestChange(cluster, change(cluster, 8, 2, 3, 4));
         cluster.tickAll(8 * T);
         cluster.crash(2);
         cluster.tickAll(8 * T);
@@ -190,7 +190,7 @@ class ReconfigurationTest {
         cluster.elect(1);
         cluster.tickAll(T);
         join(cluster, 4);
-        ask(cluster, change(cluster, 7, 2, 3, 4));
+        requestChange(cluster, change(cluster, 7, 2, 3, 4));
         for (int i = 0; i < 8 * T && cluster.replica(2).register().version() == 0; i++) {
             cluster.tickAll(1);
         }
@@ -269,7 +269,7 @@ class ReconfigurationTest {
         Cluster.Node twin = join(cluster, 4);
         twin.storage = 401;
         cluster.restart(4);
-        ask(cluster, change(cluster, 7, 1, 4));
+        requestChange(cluster, change(cluster, 7, 1, 4));
         cluster.tickAll(4 * T);
         assertThat(cluster.replica(1).awaited()).isEqualTo(new Awaited(4, 0));
         cluster.crash(4);

@@ -19,39 +19,39 @@ class RecoveryTest {
 
     private final Recovery recovery = new Recovery(3, 1);
 
-    private boolean told(int seat, Entry entry) {
+    private boolean receivePromise(int seat, Entry entry) {
         return recovery.onPromise(seat, new Promise(ASKED, 1, 1, Long.MAX_VALUE, List.of(entry), 0, 0));
     }
 
     @Test
     void the_vote_with_the_highest_ballot_wins() {
-        told(0, OLD_VOTE);
-        told(1, NEW_VOTE);
-        told(2, OLD_VOTE);
+        receivePromise(0, OLD_VOTE);
+        receivePromise(1, NEW_VOTE);
+        receivePromise(2, OLD_VOTE);
         assertThat(recovery.entry(1)).isEqualTo(NEW_VOTE);
     }
 
     @Test
     void a_chosen_value_wins_over_every_vote_regardless_of_arrival_order() {
-        told(0, NEW_VOTE);
-        told(1, CHOICE);
+        receivePromise(0, NEW_VOTE);
+        receivePromise(1, CHOICE);
         assertThat(recovery.entry(1)).isEqualTo(CHOICE);
-        told(2, NEW_VOTE);
+        receivePromise(2, NEW_VOTE);
         assertThat(recovery.entry(1)).isEqualTo(CHOICE);
     }
 
     @Test
     void two_chosen_values_in_one_slot_stop_the_node() {
-        told(0, CHOICE);
-        assertThatThrownBy(() -> told(1, new Entry(1, new Ballot(3, 1), value("another"), true)))
+        receivePromise(0, CHOICE);
+        assertThatThrownBy(() -> receivePromise(1, new Entry(1, new Ballot(3, 1), value("another"), true)))
                 .isInstanceOf(InvariantViolation.class)
                 .hasMessageContaining("slot 1");
     }
 
     @Test
     void a_duplicate_promise_or_a_promise_for_another_request_is_ignored() {
-        assertThat(told(0, OLD_VOTE)).isTrue();
-        assertThat(told(0, OLD_VOTE)).isFalse();
+        assertThat(receivePromise(0, OLD_VOTE)).isTrue();
+        assertThat(receivePromise(0, OLD_VOTE)).isFalse();
         assertThat(recovery.onPromise(1, new Promise(ASKED, 2, 2, Long.MAX_VALUE, List.of(), 0, 0)))
                 .isFalse();
         assertThat(recovery.complete()).isEqualTo(0b1);

@@ -81,13 +81,13 @@ class ReplicaTest {
             Cluster.Flight flight = cluster.network.get(0);
             cluster.deliver(flight);
             ReplicaState once = cluster.replica(flight.to()).state();
-            List<Cluster.Flight> said = List.copyOf(cluster.network);
+            List<Cluster.Flight> sentOnce = List.copyOf(cluster.network);
             cluster.step(flight.to(), new Input.Received(flight.from(), flight.message()));
             assertThat(cluster.replica(flight.to()).state())
                     .as("after a second %s", flight)
                     .isEqualTo(once);
             cluster.network.clear();
-            cluster.network.addAll(said);
+            cluster.network.addAll(sentOnce);
         }
     }
 
@@ -297,11 +297,11 @@ class ReplicaTest {
         recovery.onPromise(1, promise);
         recovery.onPromise(2, new Promise(new Ballot(50, 3), 1, 1, Long.MAX_VALUE, List.of(), 0, 0));
         assertThat(cluster.configuration.isPhase1Quorum(recovery.complete())).isTrue();
-        assertThat(recovery.decides(1, Founders.electorate(cluster.configuration)))
+        assertThat(recovery.decides(1, InitialMembers.voterSet(cluster.configuration)))
                 .isFalse();
-        assertThat(recovery.decides(2, Founders.electorate(cluster.configuration)))
+        assertThat(recovery.decides(2, InitialMembers.voterSet(cluster.configuration)))
                 .isFalse();
-        assertThat(recovery.decides(3, Founders.electorate(cluster.configuration)))
+        assertThat(recovery.decides(3, InitialMembers.voterSet(cluster.configuration)))
                 .isTrue();
     }
 

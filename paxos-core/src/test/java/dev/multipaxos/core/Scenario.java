@@ -45,7 +45,7 @@ final class Scenario {
      * @param text the complete file, with the current output
      * @param steps the commands, in order
      */
-    record Retold(String text, List<Step> steps) {}
+    record ScenarioResult(String text, List<Step> steps) {}
 
     private static final String COMMAND = "> ";
     private static final String INDENT = "    ";
@@ -61,18 +61,18 @@ final class Scenario {
      * @throws AssertionError if a command is invalid or the core violates an invariant; the message includes the line
      *     number
      */
-    static Retold retell(String name, String text) {
+    static ScenarioResult execute(String name, String text) {
         ScenarioRunner runner = new ScenarioRunner();
         List<String> lines = text.lines().toList();
         List<Step> steps = new ArrayList<>();
-        StringBuilder retold = new StringBuilder();
+        StringBuilder updated = new StringBuilder();
         for (int i = 0; i < lines.size(); ) {
             String line = lines.get(i++);
             if (line.startsWith(INDENT)) {
                 throw new AssertionError(
                         name + " line " + i + ": only the output of a command may be indented: " + line);
             }
-            retold.append(line).append('\n');
+            updated.append(line).append('\n');
             if (line.startsWith(COMMAND)) {
                 int at = i;
                 int end = endOfOutcome(lines, i);
@@ -83,11 +83,11 @@ final class Scenario {
                 String command = line.substring(COMMAND.length());
                 List<String> printed = run(runner, command, name + " line " + at);
                 printed.forEach(now ->
-                        retold.append(now.isEmpty() ? "" : INDENT).append(now).append('\n'));
+                        updated.append(now.isEmpty() ? "" : INDENT).append(now).append('\n'));
                 steps.add(new Step(at, command, recorded, printed));
             }
         }
-        return new Retold(retold.toString(), steps);
+        return new ScenarioResult(updated.toString(), steps);
     }
 
     /**

@@ -110,7 +110,7 @@ final class ScenarioRunner {
         List<Integer> members = new ArrayList<>();
         int alpha = 8;
         while (words.more()) {
-            if (words.takes("window")) {
+            if (words.consumeIf("window")) {
                 alpha = words.number("the window");
             } else {
                 members.add(words.number("a server"));
@@ -158,7 +158,7 @@ final class ScenarioRunner {
                 cluster().tick(other.id);
             }
         }
-        dropSaidSince(before);
+        dropSentSince(before);
         for (int i = 0; node.replica().ballot().equals(Ballot.ZERO); i++) {
             if (i > 4 * cluster().parameters.electionTicks()) {
                 throw new IllegalArgumentException("server " + node.id + " gets no quorum of pre-votes");
@@ -174,7 +174,7 @@ final class ScenarioRunner {
         }
     }
 
-    private void dropSaidSince(List<Flight> before) {
+    private void dropSentSince(List<Flight> before) {
         cluster().network.clear();
         cluster().network.addAll(before);
     }
@@ -228,26 +228,26 @@ final class ScenarioRunner {
 
     /** Delivers the matching messages that are in flight, but not the responses to them. */
     private List<String> deliver(Words words) {
-        List<Flight> fits = inFlight(words);
-        fits.forEach(cluster()::deliver);
-        return fits.stream().map(ScenarioText::flight).toList();
+        List<Flight> matching = inFlight(words);
+        matching.forEach(cluster()::deliver);
+        return matching.stream().map(ScenarioText::flight).toList();
     }
 
     private List<String> drop(Words words) {
-        List<Flight> fits = inFlight(words);
-        fits.forEach(cluster().network::remove);
-        return fits.stream()
+        List<Flight> matching = inFlight(words);
+        matching.forEach(cluster().network::remove);
+        return matching.stream()
                 .map(flight -> "lost: " + ScenarioText.flight(flight))
                 .toList();
     }
 
     private List<Flight> inFlight(Words words) {
         Predicate<Flight> which = filter(words);
-        List<Flight> fits = cluster().network.stream().filter(which).toList();
-        if (fits.isEmpty()) {
+        List<Flight> matching = cluster().network.stream().filter(which).toList();
+        if (matching.isEmpty()) {
             throw new IllegalArgumentException("no such message is in flight; in flight: " + cluster().network);
         }
-        return fits;
+        return matching;
     }
 
     private List<String> settle(Words words) {
@@ -304,7 +304,7 @@ final class ScenarioRunner {
     private Predicate<Flight> filter(Words words) {
         Predicate<Flight> which = flight -> true;
         while (words.more()) {
-            if (words.takes("slot")) {
+            if (words.consumeIf("slot")) {
                 long slot = words.number("a slot");
                 which = which.and(flight -> ScenarioText.concerns(flight.message(), slot));
             } else if (words.isLink()) {
@@ -332,10 +332,10 @@ final class ScenarioRunner {
         for (int i = 0; i < ticks; i++) {
             cluster().tick(node.id);
         }
-        return List.of("server " + node.id + " says: " + kinds(said(before)));
+        return List.of("server " + node.id + " says: " + kinds(sentSince(before)));
     }
 
-    private List<Flight> said(List<Flight> before) {
+    private List<Flight> sentSince(List<Flight> before) {
         return cluster().network.subList(before.size(), cluster().network.size());
     }
 
@@ -354,11 +354,11 @@ final class ScenarioRunner {
     // ---- disks and crashes ----
 
     private List<String> disks(Words words) {
-        if (words.takes("slow")) {
+        if (words.consumeIf("slow")) {
             cluster().syncAtOnce = false;
             return List.of("what is written reaches a disk when it is forced");
         }
-        if (words.takes("fast")) {
+        if (words.consumeIf("fast")) {
             cluster().syncAtOnce = true;
             return List.of("what is written is on the disk at once");
         }
@@ -375,7 +375,7 @@ final class ScenarioRunner {
         List<Flight> before = List.copyOf(cluster().network);
         cluster().force(node.id);
         return List.of((records == 1 ? "1 record is" : records + " records are") + " now durable; server " + node.id
-                + " says: " + kinds(said(before)));
+                + " says: " + kinds(sentSince(before)));
     }
 
     private List<String> crash(Words words) {
@@ -441,23 +441,23 @@ final class ScenarioRunner {
             return next < words.size();
         }
 
-        String next(String what) {
+        String next(String description) {
             if (!more()) {
-                throw new IllegalArgumentException(what + " is missing at the end");
+                throw new IllegalArgumentException(description + " is missing at the end");
             }
             return words.get(next++);
         }
 
-        int number(String what) {
-            String word = next(what);
+        int number(String description) {
+            String word = next(description);
             try {
                 return Integer.parseInt(word);
             } catch (NumberFormatException e) {
-                throw new IllegalArgumentException("'" + word + "' should be a number: " + what, e);
+                throw new IllegalArgumentException("'" + word + "' should be a number: " + description, e);
             }
         }
 
-        boolean takes(String word) {
+        boolean consumeIf(String word) {
             boolean taken = more() && words.get(next).equals(word);
             next += taken ? 1 : 0;
             return taken;

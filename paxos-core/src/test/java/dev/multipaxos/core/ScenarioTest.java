@@ -47,15 +47,15 @@ class ScenarioTest {
     @MethodSource("stories")
     void a_scenario_produces_its_recorded_output(String name) throws IOException {
         Path file = directory().resolve(name);
-        String told = Files.readString(file);
-        Scenario.Retold retold = Scenario.retell(name, told);
-        String changes = retold.steps().stream()
+        String original = Files.readString(file);
+        Scenario.ScenarioResult result = Scenario.execute(name, original);
+        String changes = result.steps().stream()
                 .filter(Scenario.Step::hasChanged)
                 .map(Scenario.Step::difference)
                 .collect(Collectors.joining());
         if (Boolean.getBoolean("scenarios.update")) {
-            if (!retold.text().equals(told)) {
-                Files.writeString(file, retold.text());
+            if (!result.text().equals(original)) {
+                Files.writeString(file, result.text());
                 System.out.println(name + " was rewritten:\n" + changes);
             }
             return;
@@ -68,7 +68,7 @@ class ScenarioTest {
                                 + " diff",
                         name)
                 .isEmpty();
-        assertThat(retold.text()).as(name).isEqualTo(told);
+        assertThat(result.text()).as(name).isEqualTo(original);
     }
 
     @Test
@@ -81,7 +81,7 @@ class ScenarioTest {
 
     @Test
     void an_unknown_command_is_reported_with_its_line_and_the_valid_commands() {
-        assertThatThrownBy(() -> Scenario.retell("x.txt", "Prose.\n\n> group 1 2 3\n    old\n\n> elct 1\n"))
+        assertThatThrownBy(() -> Scenario.execute("x.txt", "Prose.\n\n> group 1 2 3\n    old\n\n> elct 1\n"))
                 .hasMessageContaining("x.txt line 6")
                 .hasMessageContaining("'elct'")
                 .hasMessageContaining("elect");
@@ -89,30 +89,30 @@ class ScenarioTest {
 
     @Test
     void invalid_command_arguments_are_rejected() {
-        assertThatThrownBy(() -> Scenario.retell("x.txt", "> group 1 2 3\n> elect 1 2\n"))
+        assertThatThrownBy(() -> Scenario.execute("x.txt", "> group 1 2 3\n> elect 1 2\n"))
                 .hasMessageContaining("line 2")
                 .hasMessageContaining("[2]");
-        assertThatThrownBy(() -> Scenario.retell("x.txt", "> group 1 2 3\n> deliver Acept\n"))
+        assertThatThrownBy(() -> Scenario.execute("x.txt", "> group 1 2 3\n> deliver Acept\n"))
                 .hasMessageContaining("'Acept' is not a message kind");
     }
 
     @Test
     void a_message_that_is_not_in_flight_cannot_be_delivered_or_dropped() {
-        assertThatThrownBy(() -> Scenario.retell("x.txt", "> group 1 2 3\n> drop Accept\n"))
+        assertThatThrownBy(() -> Scenario.execute("x.txt", "> group 1 2 3\n> drop Accept\n"))
                 .hasMessageContaining("line 2")
                 .hasMessageContaining("no such message is in flight");
     }
 
     @Test
     void changed_output_is_reported_per_command_and_the_prose_is_preserved() {
-        String told = "Prose.\n\n> group 1 2 3\n    something else\n\nMore prose.\n";
-        Scenario.Retold retold = Scenario.retell("x.txt", told);
-        assertThat(retold.steps()).hasSize(1);
-        assertThat(retold.steps().get(0).difference())
+        String original = "Prose.\n\n> group 1 2 3\n    something else\n\nMore prose.\n";
+        Scenario.ScenarioResult result = Scenario.execute("x.txt", original);
+        assertThat(result.steps()).hasSize(1);
+        assertThat(result.steps().get(0).difference())
                 .startsWith("line 3: > group 1 2 3\n  - something else\n  + servers [1, 2, 3]");
-        assertThat(retold.text())
+        assertThat(result.text())
                 .startsWith("Prose.\n\n> group 1 2 3\n    servers")
                 .endsWith("\n\nMore prose.\n");
-        assertThat(Scenario.retell("x.txt", retold.text()).steps()).noneMatch(Scenario.Step::hasChanged);
+        assertThat(Scenario.execute("x.txt", result.text()).steps()).noneMatch(Scenario.Step::hasChanged);
     }
 }

@@ -60,10 +60,10 @@ final class ScenarioText {
     }
 
     static String flight(Flight flight) {
-        return flight.from() + " → " + flight.to() + "  " + kind(flight.message()) + " " + says(flight.message());
+        return flight.from() + " → " + flight.to() + "  " + kind(flight.message()) + " " + describe(flight.message());
     }
 
-    private static String says(Message message) {
+    private static String describe(Message message) {
         if (message instanceof PreVote ask) {
             return ask.ballot() + ", chosen up to " + ask.chosenUpTo();
         } else if (message instanceof PreVoteReply reply) {

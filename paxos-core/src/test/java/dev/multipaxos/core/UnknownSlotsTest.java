@@ -9,11 +9,11 @@ import dev.multipaxos.core.Message.Entry;
 import dev.multipaxos.core.Message.Prepare;
 import dev.multipaxos.core.Message.Promise;
 import dev.multipaxos.core.Message.Unknown;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.PeerCodec;
-import dev.multipaxos.wire.PeerFrames;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.peer.PeerFrames;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -130,26 +130,26 @@ class UnknownSlotsTest {
                         0,
                         0));
         assertThat(three.isPhase1Quorum(recovery.complete())).isTrue();
-        assertThat(recovery.decides(1, Founders.electorate(three)))
+        assertThat(recovery.decides(1, InitialMembers.voterSet(three)))
                 .as("an older vote")
                 .isFalse();
-        assertThat(recovery.decides(2, Founders.electorate(three)))
+        assertThat(recovery.decides(2, InitialMembers.voterSet(three)))
                 .as("no vote")
                 .isFalse();
-        assertThat(recovery.decides(3, Founders.electorate(three)))
+        assertThat(recovery.decides(3, InitialMembers.voterSet(three)))
                 .as("not lost")
                 .isTrue();
         Recovery other = new Recovery(recovery.state());
         assertThat(other.state()).isEqualTo(recovery.state());
         recovery.onPromise(
                 1, new Promise(ballot, 1, 1, Long.MAX_VALUE, List.of(new Entry(1, lost, value("new"), false)), 0, 0));
-        assertThat(recovery.decides(1, Founders.electorate(three)))
+        assertThat(recovery.decides(1, InitialMembers.voterSet(three)))
                 .as("a vote at least as high")
                 .isTrue();
         other.onPromise(
                 1,
                 new Promise(ballot, 1, 1, Long.MAX_VALUE, List.of(new Entry(2, Ballot.ZERO, value("x"), true)), 0, 0));
-        assertThat(other.decides(2, Founders.electorate(three)))
+        assertThat(other.decides(2, InitialMembers.voterSet(three)))
                 .as("a chosen value")
                 .isTrue();
     }
@@ -175,8 +175,8 @@ class UnknownSlotsTest {
                 }
 
                 @Override
-                public void onEdge(Envelope from, Edge edge) {
-                    throw new AssertionError(edge);
+                public void onEdge(Envelope from, ControlMessage controlMessage) {
+                    throw new AssertionError(controlMessage);
                 }
             });
         }
@@ -248,12 +248,12 @@ class UnknownSlotsTest {
         Recovery recovery = new Recovery(3, 1);
         chunks.forEach(chunk -> recovery.onPromise(2, chunk));
         assertThat(recovery.complete()).isEqualTo(0b100);
-        UnknownSlots told = new UnknownSlots(recovery.state().unknown().get(2));
+        UnknownSlots reported = new UnknownSlots(recovery.state().unknown().get(2));
         assertThat(lost).allMatch(range -> {
-            Ballot upTo = told.upTo(range.first());
+            Ballot upTo = reported.upTo(range.first());
             return upTo != null && !upTo.isBelow(range.upTo());
         });
-        assertThat(told.upTo(3_001)).isNull();
+        assertThat(reported.upTo(3_001)).isNull();
     }
 
     @Test

@@ -75,7 +75,7 @@ class ZonesTest {
                         throw new AssertionError(configuration + ": " + Long.toBinaryString(some)
                                 + " is a phase-1 quorum, and its complement is a phase-2 quorum");
                     }
-                    checkMore(configuration, some);
+                    checkMonotonic(configuration, some);
                 }
             }
         }
@@ -86,7 +86,7 @@ class ZonesTest {
      * Checks that adding a member to a quorum yields a quorum. Only the complement of each phase-1 quorum then needs to
      * be checked.
      */
-    private static void checkMore(Configuration configuration, long some) {
+    private static void checkMonotonic(Configuration configuration, long some) {
         for (int i = 0; i < configuration.size(); i++) {
             long more = some | 1L << i;
             if ((configuration.isPhase1Quorum(some) && !configuration.isPhase1Quorum(more))
@@ -117,7 +117,7 @@ class ZonesTest {
         }
     }
 
-    private static void check(Electorate electorate, Members members, Configuration deciding, long nodes) {
+    private static void check(VoterSet voterSet, Members members, Configuration deciding, long nodes) {
         long seats = 0;
         long voters = 0;
         for (int node = 1; node <= 4; node++) {
@@ -126,8 +126,8 @@ class ZonesTest {
                 voters |= deciding.bit(node);
             }
         }
-        assertThat(electorate.isPhase1Quorum(seats)).as("%s", deciding).isEqualTo(deciding.isPhase1Quorum(voters));
-        assertThat(electorate.isPhase2Quorum(seats)).as("%s", deciding).isEqualTo(deciding.isPhase2Quorum(voters));
+        assertThat(voterSet.isPhase1Quorum(seats)).as("%s", deciding).isEqualTo(deciding.isPhase1Quorum(voters));
+        assertThat(voterSet.isPhase2Quorum(seats)).as("%s", deciding).isEqualTo(deciding.isPhase2Quorum(voters));
     }
 
     /** Three zones of three: members 1 to 3, 4 to 6, 7 to 9. */

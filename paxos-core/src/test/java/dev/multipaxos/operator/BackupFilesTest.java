@@ -14,7 +14,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.operator.BackupReport.Slots;
 import dev.multipaxos.operator.SampleBackups.OneKey;
-import dev.multipaxos.runtime.peer.Founding;
+import dev.multipaxos.runtime.peer.BootstrapCheck;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -37,10 +37,10 @@ class BackupFilesTest {
     private static final BackupKeys KEYS = new OneKey("2026", 7, false);
 
     @TempDir
-    private Path place;
+    private Path backupPath;
 
     private SampleBackups samples(boolean encrypted) {
-        return new SampleBackups(new BackupDirectory(place), encrypted ? KEYS : null);
+        return new SampleBackups(new BackupDirectory(backupPath), encrypted ? KEYS : null);
     }
 
     private static void flip(Path file, int offset) throws IOException {
@@ -50,7 +50,7 @@ class BackupFilesTest {
     }
 
     private Restoration open() throws IOException {
-        return Restoration.ofEncryptedBackup(place, KEYS);
+        return Restoration.ofEncryptedBackup(backupPath, KEYS);
     }
 
     @ParameterizedTest
@@ -143,7 +143,7 @@ class BackupFilesTest {
         samples(false).log(31, 35);
         assertThat(open().slot()).isEqualTo(30);
         assertThat(open().shortfall()).contains("is not encrypted");
-        assertThat(BackupReport.verify(place, KEYS).isIntact()).isFalse();
+        assertThat(BackupReport.verify(backupPath, KEYS).isIntact()).isFalse();
 
         Path plain = samples(false).backup(40);
         assertThatThrownBy(() -> Restoration.ofEncryptedBackup(plain, new OneKey("2026", 7, true)))
@@ -155,51 +155,52 @@ class BackupFilesTest {
     void a_corrupt_truncated_or_deleted_last_log_is_reported_as_a_shortfall(boolean encrypted) throws IOException {
         samples(encrypted).all();
         assertThat(open().trouble()).isEmpty();
-        assertThat(BackupReport.verify(place, null).problems()).isEmpty();
-        assertThat(BackupReport.verify(place, null).restorable()).containsExactly(new Slots(10, 30));
-        Path log = new BackupDirectory(place).log(21);
+        assertThat(BackupReport.verify(backupPath, null).problems()).isEmpty();
+        assertThat(BackupReport.verify(backupPath, null).restorable()).containsExactly(new Slots(10, 30));
+        Path log = new BackupDirectory(backupPath).log(21);
         byte[] whole = Files.readAllBytes(log);
         for (int at = 0; at < whole.length; at += 7) {
             Files.write(log, whole);
             flip(log, at);
-            assertShort();
+            assertShortfall();
             Files.write(log, Arrays.copyOf(whole, at));
-            assertShort();
+            assertShortfall();
         }
         samples(encrypted).log(21, 29); // Truncated at a part boundary.
-        assertShort();
+        assertShortfall();
         Files.delete(log);
-        assertShort();
+        assertShortfall();
     }
 
-    private void assertShort() throws IOException {
+    private void assertShortfall() throws IOException {
         assertThat(open().shortfall()).isNotEmpty();
-        assertThat(BackupReport.verify(place, null).isIntact()).isFalse();
-        assertThat(Restoration.ofEncryptedBackup(place, KEYS, 20).shortfall()).isEmpty();
+        assertThat(BackupReport.verify(backupPath, null).isIntact()).isFalse();
+        assertThat(Restoration.ofEncryptedBackup(backupPath, KEYS, 20).shortfall())
+                .isEmpty();
     }
 
     @Test
     void a_missing_progress_record_is_a_shortfall_only_for_an_encrypted_log() throws IOException {
         samples(false).all();
-        Files.delete(place.resolve("PROGRESS"));
+        Files.delete(backupPath.resolve("PROGRESS"));
         assertThat(open().trouble()).isEmpty();
-        assertThat(BackupReport.verify(place, null).isIntact()).isTrue();
+        assertThat(BackupReport.verify(backupPath, null).isIntact()).isTrue();
 
         samples(true).all();
-        Files.delete(place.resolve("PROGRESS"));
+        Files.delete(backupPath.resolve("PROGRESS"));
         assertThat(open().shortfall()).contains("PROGRESS is missing");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 20, -20})
     void one_corrupt_file_does_not_hide_the_intact_files(int offset) throws IOException {
-        BackupDirectory directory = new BackupDirectory(place);
+        BackupDirectory directory = new BackupDirectory(backupPath);
         for (Path file : List.of(directory.backup(10), directory.log(11), directory.backup(20))) {
             samples(false).all();
             flip(file, offset);
             assertThat(open().slot()).isEqualTo(30);
             assertThat(open().shortfall()).isEmpty();
-            BackupReport report = BackupReport.verify(place, null);
+            BackupReport report = BackupReport.verify(backupPath, null);
             assertThat(report.problems()).first().asString().startsWith(file.toString());
             assertThat(report.files())
                     .filteredOn(each -> each.problem().isEmpty())
@@ -212,15 +213,16 @@ class BackupFilesTest {
     void a_slot_or_time_in_a_gap_cannot_be_restored() throws IOException {
         samples(false).all();
         samples(false).log(11, 14);
-        assertThat(BackupReport.verify(place, null).problems()).containsExactly(place + " lacks slots 15 to 19");
-        assertThatThrownBy(() -> Restoration.ofBackup(place, 16)).hasMessageContaining("ends with slot 14");
+        assertThat(BackupReport.verify(backupPath, null).problems())
+                .containsExactly(backupPath + " lacks slots 15 to 19");
+        assertThatThrownBy(() -> Restoration.ofBackup(backupPath, 16)).hasMessageContaining("ends with slot 14");
         assertThat(at(16_000).shortfall()).contains("the log lacks slots 15");
         assertThat(at(13_500).shortfall()).isEmpty();
         assertThat(at(13_500).slot()).isEqualTo(13);
     }
 
     private Restoration at(long millis) throws IOException {
-        return Restoration.ofBackup(place, Instant.ofEpochMilli(millis));
+        return Restoration.ofBackup(backupPath, Instant.ofEpochMilli(millis));
     }
 
     @Test
@@ -228,7 +230,7 @@ class BackupFilesTest {
         samples(false).all();
         assertThat(at(60_000).shortfall()).isEmpty();
         assertThat(at(60_001).shortfall()).contains("complete only up to 1970-01-01T00:01:00Z");
-        Path file = new BackupDirectory(place).backup(10);
+        Path file = new BackupDirectory(backupPath).backup(10);
         assertThat(Restoration.ofBackup(file, Instant.ofEpochMilli(10_500)).shortfall())
                 .isEmpty();
         assertThat(Restoration.ofBackup(file, Instant.ofEpochMilli(10_501)).shortfall())
@@ -242,7 +244,7 @@ class BackupFilesTest {
                 List.of(new Voter(1, 5, "east"), new Voter(2, 6, "north"), new Voter(4, 7, "west")));
         samples(false).backup(10);
         samples(false).log(11, 12, slot -> slot == 11 ? Value.NO_OP : new Value.Reconfigure(9, 0, zoned));
-        assertThat(Restoration.ofBackup(place, 11).oldMembership())
+        assertThat(Restoration.ofBackup(backupPath, 11).oldMembership())
                 .isEqualTo(Membership.of(List.of(new Member(1, ""))));
         assertThat(open().oldMembership())
                 .isEqualTo(Membership.of(List.of(
@@ -255,7 +257,7 @@ class BackupFilesTest {
         Membership three = Membership.of(List.of(new Member(1, ""), new Member(2, ""), new Member(3, "")));
         Membership zoned = three.withZones("a=1", "b=2", "c=3");
         for (Membership founders : List.of(three, three.withQuorums(2, 2), zoned, zoned.withQuorums(3, 1))) {
-            assertThat(new RestoredMembership(Founding.record(1, founders, Limits.defaults()), null).membership())
+            assertThat(new RestoredMembership(BootstrapCheck.record(1, founders, Limits.defaults()), null).membership())
                     .isEqualTo(founders);
         }
     }
@@ -264,16 +266,17 @@ class BackupFilesTest {
     @ParameterizedTest
     @ValueSource(strings = {"format-1", "format-2"})
     void golden_files_of_each_format_can_be_read(String format) throws IOException {
-        BackupDirectory directory = new BackupDirectory(place);
+        BackupDirectory directory = new BackupDirectory(backupPath);
         copy(format + "-backup", directory.backup(10));
         copy(format + "-log", directory.log(11));
         if (format.equals("format-2")) {
             copy(format + "-progress", directory.progress());
         }
-        assertThat(BackupReport.verify(place, KEYS).problems()).isEmpty();
+        assertThat(BackupReport.verify(backupPath, KEYS).problems()).isEmpty();
         assertThat(open().slot()).isEqualTo(12);
         assertThat(open().trouble()).isEmpty();
-        try (InputStream in = BackupPast.open(place, 12, Long.MAX_VALUE, KEYS).snapshot()) {
+        try (InputStream in =
+                BackupSource.open(backupPath, 12, Long.MAX_VALUE, KEYS).snapshot()) {
             assertThat(new String(in.readAllBytes(), ISO_8859_1)).endsWith(SampleBackups.SECRET);
         }
     }

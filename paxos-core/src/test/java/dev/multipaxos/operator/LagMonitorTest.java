@@ -25,7 +25,7 @@ class LagMonitorTest implements FollowListener {
         last = status;
     }
 
-    private void pass(int seconds) {
+    private void advanceSeconds(int seconds) {
         for (int i = 0; i < seconds; i++) {
             millis += 1_000;
             monitor.report();
@@ -36,7 +36,7 @@ class LagMonitorTest implements FollowListener {
     void an_idle_cluster_that_keeps_confirming_its_slot_is_not_a_stall() {
         for (int i = 0; i < 100; i++) {
             monitor.confirmed(5, millis);
-            pass(1);
+            advanceSeconds(1);
         }
         assertThat(events).isEmpty();
         assertThat(last).isEqualTo(new FollowStatus(5, 5, Duration.ofSeconds(1), ""));
@@ -44,11 +44,11 @@ class LagMonitorTest implements FollowListener {
 
     @Test
     void a_backup_stuck_below_the_confirmed_slot_is_reported_every_minute_until_it_resumes() {
-        pass(1);
+        advanceSeconds(1);
         monitor.confirmed(9, millis);
-        pass(9);
+        advanceSeconds(9);
         assertThat(events).isEmpty();
-        pass(121);
+        advanceSeconds(121);
         assertThat(events).hasSize(3).allMatch(event -> event.contains("stalled at slot 5"));
         assertThat(last.lagSlots()).isEqualTo(4);
         assertThat(last.stall()).contains("slot 9 is chosen");
@@ -64,7 +64,7 @@ class LagMonitorTest implements FollowListener {
     @Test
     void a_source_member_without_new_slots_and_without_a_quorum_is_reported_as_a_stall() {
         monitor.chosen(5);
-        pass(11);
+        advanceSeconds(11);
         assertThat(last.stall()).contains("no quorum confirms");
         assertThat(last.lag()).isEqualTo(Duration.ofSeconds(11));
     }

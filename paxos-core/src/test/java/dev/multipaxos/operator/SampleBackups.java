@@ -2,14 +2,14 @@ package dev.multipaxos.operator;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.wire.BackupHeader;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfig.Founder;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.FoundingRecord.Founder;
 import dev.multipaxos.wire.InstanceId;
-import dev.multipaxos.wire.LogPart;
-import dev.multipaxos.wire.SnapshotCodec;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.stored.BackupHeader;
+import dev.multipaxos.wire.stored.LogPart;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /** Writes the files of a backup directory without a cluster. The log time of slot N is N seconds. */
 record SampleBackups(BackupDirectory directory, @Nullable BackupKeys keys) {
     static final String SECRET = "card 4000-1234";
-    static final FoundingRecord FOUNDING =
-            new FoundingRecord(1, 1024, 1 << 20, 4 << 20, "majority", 1, 1, List.of(new Founder(1, "db1:7001")));
+    static final BootstrapConfig FOUNDING =
+            new BootstrapConfig(1, 1024, 1 << 20, 4 << 20, "majority", 1, 1, List.of(new Founder(1, "db1:7001")));
 
     /** A single key, in which every byte has the same value. */
     record OneKey(String current, int filling, boolean requiresEncryption) implements BackupKeys {

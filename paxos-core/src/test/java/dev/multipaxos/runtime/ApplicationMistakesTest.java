@@ -12,11 +12,11 @@ import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.SnapshotCodec;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class ApplicationMistakesTest {
 
     /** Misbehaves in the way that the command names. */
-    private static final class Clumsy implements StateMachine<String, Bytes> {
+    private static final class BuggyMachine implements StateMachine<String, Bytes> {
         private boolean interruptedBefore;
         private int applied;
 
@@ -65,17 +65,17 @@ class ApplicationMistakesTest {
 
     private static final long SESSION = 1L << 20;
 
-    private final Clumsy machine = new Clumsy();
+    private final BuggyMachine machine = new BuggyMachine();
     private final Execution<String, Bytes> execution = execution(machine);
-    private final List<String> ended = new ArrayList<>();
+    private final List<String> completions = new ArrayList<>();
     private long slot;
 
     ApplicationMistakesTest() {
         execute(execution, new Command(Command.Kind.OPEN, -5, 0, 0, Bytes.EMPTY));
-        ended.clear();
+        completions.clear();
     }
 
-    private static Execution<String, Bytes> execution(Clumsy machine) {
+    private static Execution<String, Bytes> execution(BuggyMachine machine) {
         return new Execution<>(machine, Codec.utf8(), Codec.bytes(), new Sessions(SessionRules.STANDARD));
     }
 
@@ -87,15 +87,16 @@ class ApplicationMistakesTest {
         where.execute(
                 ++slot,
                 new Value.Batch(1_000, Commands.encode(List.of(commands))),
-                (command, status, answer) -> ended.add(status + " " + answer.toUtf8()));
+                (command, status, answer) -> completions.add(status + " " + answer.toUtf8()));
     }
 
     @Test
     void a_retried_command_gets_the_result_of_its_first_execution() {
         execute(execution, command(1, "null"), command(2, "fine"));
         execute(execution, command(1, "null"), command(2, "fine"));
-        assertThat(ended.subList(0, 2)).isEqualTo(ended.subList(2, 4));
-        assertThat(ended.get(0)).startsWith(Status.QUERY_FAILED + " the command was executed, but apply answered null");
+        assertThat(completions.subList(0, 2)).isEqualTo(completions.subList(2, 4));
+        assertThat(completions.get(0))
+                .startsWith(Status.QUERY_FAILED + " the command was executed, but apply answered null");
         assertThat(machine.applied).isEqualTo(2);
     }
 
@@ -104,7 +105,7 @@ class ApplicationMistakesTest {
         execute(execution, command(1, "null"));
         ByteArrayOutputStream written = new ByteArrayOutputStream();
         execution.capture(slot).writeTo(written, HeapSnapshots.FOUNDING, 1);
-        Clumsy other = new Clumsy();
+        BuggyMachine other = new BuggyMachine();
         Execution<String, Bytes> restored = execution(other);
         InputStream in = new ByteArrayInputStream(written.toByteArray());
         SnapshotPart.Header header = SnapshotCodec.readHeader(in);
@@ -112,7 +113,7 @@ class ApplicationMistakesTest {
         restored.restore(header, in);
         assertThat(Thread.currentThread().isInterrupted()).isFalse(); // restore() had set the flag.
         execute(restored, command(1, "null"));
-        assertThat(ended.get(1)).isEqualTo(ended.get(0));
+        assertThat(completions.get(1)).isEqualTo(completions.get(0));
         assertThat(other.applied).isZero();
     }
 
@@ -156,7 +157,7 @@ class ApplicationMistakesTest {
             throw new NoClassDefFoundError("com/example/Ticket");
         });
         Execution<String, Bytes> other =
-                new Execution<>(new Clumsy(), lacking, Codec.bytes(), new Sessions(SessionRules.STANDARD));
+                new Execution<>(new BuggyMachine(), lacking, Codec.bytes(), new Sessions(SessionRules.STANDARD));
         assertThat(other.problem(1, Bytes.utf8("fine"))).contains("cannot be decoded at node 1", REPLACED);
         execute(other, new Command(Command.Kind.OPEN, -5, 0, 0, Bytes.EMPTY));
         Command first = new Command(Command.Kind.APPLY, slot << 20, 1, 1, Bytes.utf8("fine"));

@@ -21,11 +21,12 @@ import dev.multipaxos.runtime.execution.CapturedState;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotOutput;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.group.EventDispatcher;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeThread;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.SessionTable;
@@ -34,12 +35,12 @@ import dev.multipaxos.runtime.snapshot.SnapshotJob;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.ClientMessage;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -83,7 +84,7 @@ class ApplierTest {
 
     private final HeapSnapshots store = new HeapSnapshots();
     private final Echo echo = new Echo();
-    private final Mailbox<Inbox> mailbox = new Mailbox<>(100);
+    private final Mailbox<EventDispatcher> mailbox = new Mailbox<>(100);
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final Execution<Bytes, Bytes> execution =
             new Execution<>(echo, Codec.bytes(), Codec.bytes(), new Sessions(SessionRules.STANDARD));
@@ -97,11 +98,11 @@ class ApplierTest {
             mailbox,
             new Meters(1, TimeSource.SYSTEM));
     private final Thread thread = new NodeThread("apply", apply, failure::set);
-    private final Room room = new Room(1 << 20, 0);
+    private final RequestBudget requestBudget = new RequestBudget(1 << 20, 0);
 
     private ReadCall<Integer> read() {
-        assertThat(room.enter(1, 0)).isTrue();
-        return new ReadCall<>(room, Freshness.of(Consistency.LINEARIZABLE), at -> 7, Long.MAX_VALUE);
+        assertThat(requestBudget.enter(1, 0)).isTrue();
+        return new ReadCall<>(requestBudget, Freshness.of(Consistency.LINEARIZABLE), at -> 7, Long.MAX_VALUE);
     }
 
     @Test
@@ -135,20 +136,20 @@ class ApplierTest {
         }
     }
 
-    private List<Mail<? super Inbox>> work() {
+    private List<LoopEvent<? super EventDispatcher>> work() {
         apply.handOver();
         apply.work(Integer.MAX_VALUE);
-        mailbox.heed();
+        mailbox.clearPoke();
         return List.copyOf(mailbox.drain());
     }
 
     /** Stores a snapshot with the given state, as if it came from a node that is further ahead. */
-    private SnapshotStore.Id elsewhere(long slot, String state) throws IOException {
+    private SnapshotStore.Id storePeerSnapshot(long slot, String state) throws IOException {
         SessionTable sessions = new Sessions(SessionRules.STANDARD).capture();
         CapturedState captured = new CapturedState(
                 slot,
                 sessions,
-                Levels.NONE,
+                FeatureLevels.NONE,
                 null,
                 0,
                 out -> out.write(Bytes.utf8(state).toArray()));
@@ -162,14 +163,14 @@ class ApplierTest {
 
     @Test
     void an_installed_snapshot_replaces_queued_slots_and_execution_continues_after_it() throws IOException {
-        SnapshotStore.Id id = elsewhere(10, "elsewhere");
+        SnapshotStore.Id id = storePeerSnapshot(10, "elsewhere");
         ReadCall<Integer> waits = read();
         execute(1, 3);
         apply.read(9, waits, () -> true);
         apply.install(id);
         execute(4, 12);
 
-        List<Mail<? super Inbox>> told = work();
+        List<LoopEvent<? super EventDispatcher>> told = work();
 
         assertThat(told).contains(new Applier.Installed(restored(10, 77)));
         assertThat(echo.applied).isEqualTo(Bytes.utf8("elsewhere"));
@@ -180,18 +181,18 @@ class ApplierTest {
 
     @Test
     void a_pending_call_is_marked_as_possibly_executed_when_a_snapshot_skips_slots() throws IOException {
-        assertThat(room.enter(1, 0)).isTrue();
-        ProposeCall<Bytes> call = new ProposeCall<>(room, Bytes.EMPTY, Codec.bytes(), Long.MAX_VALUE);
+        assertThat(requestBudget.enter(1, 0)).isTrue();
+        ProposeCall<Bytes> call = new ProposeCall<>(requestBudget, Bytes.EMPTY, Codec.bytes(), Long.MAX_VALUE);
         proposals.onOpened(0, 77);
         proposals.add(call);
-        proposals.submit(nobody(), 0);
-        apply.install(elsewhere(10, "elsewhere"));
+        proposals.submit(noLeader(), 0);
+        apply.install(storePeerSnapshot(10, "elsewhere"));
         work();
 
         assertThat(call.mayBeInSkippedSlots()).isTrue();
     }
 
-    private static PendingProposals.Target nobody() {
+    private static PendingProposals.Target noLeader() {
         return new PendingProposals.Target() {
             @Override
             public boolean exists() {
@@ -207,7 +208,7 @@ class ApplierTest {
 
     @Test
     void a_snapshot_that_is_not_ahead_of_the_executed_slot_is_not_restored() throws IOException {
-        SnapshotStore.Id id = elsewhere(3, "elsewhere");
+        SnapshotStore.Id id = storePeerSnapshot(3, "elsewhere");
         execute(1, 3);
         apply.install(id);
 
@@ -217,7 +218,7 @@ class ApplierTest {
 
     @Test
     void a_corrupt_snapshot_is_not_restored_and_leaves_the_state_unchanged() throws IOException {
-        SnapshotStore.Id id = elsewhere(10, "elsewhere");
+        SnapshotStore.Id id = storePeerSnapshot(10, "elsewhere");
         for (int at = 0; at < id.bytes(); at += 9) {
             store.damage(at);
             apply.install(id);
@@ -233,14 +234,14 @@ class ApplierTest {
     @Tag("long")
     void the_loop_is_notified_of_an_installed_snapshot_before_it_sees_the_new_executed_slot() throws Exception {
         for (int round = 1; round <= 300; round++) {
-            SnapshotStore.Id id = elsewhere(10L * round, "elsewhere");
+            SnapshotStore.Id id = storePeerSnapshot(10L * round, "elsewhere");
             apply.install(id);
             apply.handOver();
             Thread other = new Thread(() -> apply.work(1));
             other.start();
             boolean told = false;
             while (apply.executedUpTo() < id.slot() || !told) { // Each iteration imitates a turn of the event loop.
-                mailbox.heed();
+                mailbox.clearPoke();
                 long executed = apply.executedUpTo();
                 told |= mailbox.drain().stream().anyMatch(Applier.Installed.class::isInstance);
                 assertThat(executed < id.slot() || told).isTrue();
@@ -259,7 +260,7 @@ class ApplierTest {
         execute(4, 4);
 
         assertThat(work())
-                .anyMatch(mail -> mail instanceof Applier.NotCaptured failed
+                .anyMatch(loopEvent -> loopEvent instanceof Applier.NotCaptured failed
                         && failed.slot() == 3
                         && "cannot capture".equals(failed.why().getMessage()));
         assertThat(apply.executedUpTo()).isEqualTo(4);
@@ -284,8 +285,8 @@ class ApplierTest {
         work();
         job.writeNext();
         assertThat(mailbox.drain())
-                .anyMatch(mail ->
-                        mail instanceof SnapshotJob.Taken taken && taken.id().slot() == 5);
+                .anyMatch(loopEvent -> loopEvent instanceof SnapshotJob.Taken taken
+                        && taken.id().slot() == 5);
         apply.capture(job::write, 5);
         assertThat(work()).containsExactly(new Applier.Unchanged(5));
     }
@@ -338,9 +339,9 @@ class ApplierTest {
 
     @Test
     void a_snapshot_of_another_cluster_is_refused() throws IOException {
-        SnapshotStore.Id id = elsewhere(10, "elsewhere");
-        FoundingRecord another =
-                new FoundingRecord(1, 2_048, 1 << 20, 4 << 20, "majority", 1, 1, HeapSnapshots.FOUNDING.members());
+        SnapshotStore.Id id = storePeerSnapshot(10, "elsewhere");
+        BootstrapConfig another =
+                new BootstrapConfig(1, 2_048, 1 << 20, 4 << 20, "majority", 1, 1, HeapSnapshots.FOUNDING.members());
 
         assertThatThrownBy(() -> new SnapshotRestorer(store, another, execution).restore(id))
                 .isInstanceOf(StorageException.class)
@@ -350,7 +351,7 @@ class ApplierTest {
 
     @Test
     void a_failure_of_the_state_machine_during_restore_is_fatal() throws IOException {
-        SnapshotStore.Id id = elsewhere(10, "elsewhere");
+        SnapshotStore.Id id = storePeerSnapshot(10, "elsewhere");
         Execution<Bytes, Bytes> fails = new Execution<>(
                 new Echo() {
                     @Override
@@ -370,7 +371,7 @@ class ApplierTest {
 
     @Test
     void a_disk_error_during_restore_is_reported_as_a_storage_failure() throws IOException {
-        SnapshotStore.Id id = elsewhere(10, "x".repeat(1 << 20));
+        SnapshotStore.Id id = storePeerSnapshot(10, "x".repeat(1 << 20));
         store.readsLeft = 5; // Verifying the snapshot takes three reads.
         assertThatThrownBy(() -> new SnapshotRestorer(store, HeapSnapshots.FOUNDING, execution).restore(id))
                 .isInstanceOf(UncheckedIOException.class)

@@ -7,18 +7,18 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.execution.DigestAccumulator;
 import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.execution.Interval;
-import dev.multipaxos.runtime.execution.Intervals;
-import dev.multipaxos.runtime.execution.Outcomes;
+import dev.multipaxos.runtime.execution.IntervalDigest;
+import dev.multipaxos.runtime.execution.ResultSink;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Command.Kind;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.SnapshotCodec;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -60,18 +60,18 @@ class ComparedExecutionTest {
 
     /** A member and the interval digests that it has reported. */
     private static final class Member {
-        private final List<Interval> said = new ArrayList<>();
+        private final List<IntervalDigest> reported = new ArrayList<>();
         private final Execution<Long, Long> execution;
 
         Member() {
             Sum sum = new Sum();
             execution = new Execution<>(sum, Codec.int64(), Codec.int64(), new Sessions(RULES));
-            execution.sumUpBy(new Intervals(sum, MILLIS, TimeSource.SYSTEM, said::add));
+            execution.enableDigests(new DigestAccumulator(sum, MILLIS, TimeSource.SYSTEM, reported::add));
         }
 
         void execute(long slot, long time, Command... commands) {
             execution.execute(
-                    slot, new Value.Batch(BEGIN_MILLIS + time, Commands.encode(List.of(commands))), Outcomes.NONE);
+                    slot, new Value.Batch(BEGIN_MILLIS + time, Commands.encode(List.of(commands))), ResultSink.NONE);
         }
     }
 
@@ -95,10 +95,10 @@ class ComparedExecutionTest {
         member.execute(2, 20, add(1), add(1), add(2));
         member.execute(3, 30, add(2), add(1_000));
         member.execute(4, 110);
-        assertThat(member.said).extracting(Interval::commands).containsExactly(2L);
+        assertThat(member.reported).extracting(IntervalDigest::commands).containsExactly(2L);
         member.execute(5, 5_000, new Command(Kind.APPLY, 7L << 20, 1, 1, Bytes.EMPTY));
         member.execute(6, 6_000);
-        assertThat(member.said).hasSize(1);
+        assertThat(member.reported).hasSize(1);
     }
 
     @Test
@@ -116,7 +116,7 @@ class ComparedExecutionTest {
             member.execute(5, 120, add(4));
             member.execute(6, 210);
         }
-        assertThat(first.said).extracting(Interval::upTo).containsExactly(4L, 5L);
-        assertThat(other.said).containsExactly(first.said.get(1));
+        assertThat(first.reported).extracting(IntervalDigest::upTo).containsExactly(4L, 5L);
+        assertThat(other.reported).containsExactly(first.reported.get(1));
     }
 }

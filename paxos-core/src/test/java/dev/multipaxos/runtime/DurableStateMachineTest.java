@@ -12,13 +12,14 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.calls.CallOutcomes;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.ProposalOutcomes;
-import dev.multipaxos.runtime.execution.AgreedLevels;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ChosenMembers;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.execution.Outcomes;
+import dev.multipaxos.runtime.execution.ResultSink;
 import dev.multipaxos.runtime.execution.SnapshotOutput;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.group.EventDispatcher;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -28,7 +29,7 @@ import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.FeatureLevels;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -195,7 +196,7 @@ class DurableStateMachineTest {
 
     private static void execute(Execution<Bytes, Bytes> execution, List<Value> log, long from, long to) {
         for (long slot = from; slot <= to; slot++) {
-            execution.execute(slot, log.get((int) slot - 1), Outcomes.NONE);
+            execution.execute(slot, log.get((int) slot - 1), ResultSink.NONE);
         }
     }
 
@@ -274,13 +275,13 @@ class DurableStateMachineTest {
     @Test
     void raised_feature_levels_are_stored_and_stop_an_older_version_from_opening_the_store(@TempDir Path directory)
             throws IOException {
-        Levels raised = new Levels(1, 2, 0, 0);
+        FeatureLevels raised = new FeatureLevels(1, 2, 0, 0);
         Bytes batch = Commands.encode(List.of(new Command(Command.Kind.RAISE, 0, 0, 0, raised.encode())));
         Path file = directory.resolve("one");
         Execution<Bytes, Bytes> before = execution(new FileCounter(file, 1), 2);
         before.open();
-        before.execute(1, new Value.Batch(0, batch), Outcomes.NONE);
-        before.execute(2, Value.NO_OP, Outcomes.NONE);
+        before.execute(1, new Value.Batch(0, batch), ResultSink.NONE);
+        before.execute(2, Value.NO_OP, ResultSink.NONE);
 
         Execution<Bytes, Bytes> again = execution(new FileCounter(file, 1), 3);
         assertThat(again.open()).isEqualTo(2);
@@ -292,7 +293,8 @@ class DurableStateMachineTest {
     }
 
     private static Execution<Bytes, Bytes> execution(FileCounter counter, int version) {
-        AgreedLevels levels = new AgreedLevels(1, new Levels(Levels.KNOWN, version, 0, 0));
+        ClusterFeatureLevels levels =
+                new ClusterFeatureLevels(1, new FeatureLevels(FeatureLevels.KNOWN, version, 0, 0));
         return new Execution<>(
                 counter,
                 Codec.bytes(),
@@ -318,7 +320,7 @@ class DurableStateMachineTest {
     @Test
     void the_applier_reports_that_the_state_machine_is_durable(@TempDir Path directory) {
         Execution<Bytes, Bytes> stored = execution(new FileCounter(directory.resolve("count"), 1), new Sessions(RULES));
-        Mailbox<Inbox> mailbox = new Mailbox<>(100);
+        Mailbox<EventDispatcher> mailbox = new Mailbox<>(100);
         Applier apply = new Applier(
                 stored,
                 new SnapshotRestorer(new HeapSnapshots(), HeapSnapshots.FOUNDING, stored),

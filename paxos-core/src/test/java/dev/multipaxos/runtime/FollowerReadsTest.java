@@ -19,15 +19,16 @@ import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.execution.NoState;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.execution.WitnessStateMachine;
+import dev.multipaxos.runtime.group.EventDispatcher;
+import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
-import dev.multipaxos.runtime.journal.Standing;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.LeaseClock;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.Outbox;
@@ -37,8 +38,8 @@ import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.PeerCodec;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.PeerCodec;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -55,10 +56,13 @@ class FollowerReadsTest {
 
     private final List<Object> sent = new ArrayList<>();
     private boolean isConnected = true;
-    private final Mailbox<Inbox> mailbox = new Mailbox<>(1 << 20);
-    private final Room room = new Room(10, 0);
-    private final Execution<Void, Void> execution =
-            new Execution<>(new NoState(), NoState.CODEC, NoState.CODEC, new Sessions(SessionRules.STANDARD));
+    private final Mailbox<EventDispatcher> mailbox = new Mailbox<>(1 << 20);
+    private final RequestBudget requestBudget = new RequestBudget(10, 0);
+    private final Execution<Void, Void> execution = new Execution<>(
+            new WitnessStateMachine(),
+            WitnessStateMachine.CODEC,
+            WitnessStateMachine.CODEC,
+            new Sessions(SessionRules.STANDARD));
     private final Applier apply = new Applier(
             execution,
             new SnapshotRestorer(new HeapSnapshots(), HeapSnapshots.FOUNDING, execution),
@@ -68,7 +72,8 @@ class FollowerReadsTest {
                     new ClientOutcomes(1_000, mailbox)),
             mailbox,
             new Meters(1, TimeSource.SYSTEM));
-    private final JournalWriter journal = new JournalWriter(port(DurableStorage.class), 1, new Standing(), mailbox);
+    private final JournalWriter journal =
+            new JournalWriter(port(DurableStorage.class), 1, new JournalMetadata(), mailbox);
     private final PendingReads reads = new PendingReads(
             new Outbox(port(Transport.class), IDENTITY, journal, node -> false),
             apply,
@@ -93,8 +98,8 @@ class FollowerReadsTest {
         return port.cast(Proxy.newProxyInstance(port.getClassLoader(), new Class<?>[] {port}, handler));
     }
 
-    private Bytes frame(int to, Edge edge) {
-        return PeerCodec.head(IDENTITY.envelope(to, journal.position()), edge);
+    private Bytes frame(int to, ControlMessage controlMessage) {
+        return PeerCodec.head(IDENTITY.envelope(to, journal.position()), controlMessage);
     }
 
     @BeforeEach
@@ -105,32 +110,32 @@ class FollowerReadsTest {
 
     @Test
     void a_follower_refuses_a_read_index_request_once_and_names_the_leader() {
-        reads.onReadIndex(3, new Edge.ReadIndex(77));
+        reads.onReadIndex(3, new ControlMessage.ReadIndex(77));
         reads.ask(driver, () -> true, 0);
         reads.ask(driver, () -> true, 0);
-        assertThat(sent).containsExactly(frame(3, new Edge.ReadIndexReply(77, false, 0, LEADER)));
+        assertThat(sent).containsExactly(frame(3, new ControlMessage.ReadIndexReply(77, false, 0, LEADER)));
     }
 
     @Test
     void read_index_tokens_increase_from_the_first_token_of_this_run() {
         for (int i = 0; i < 2; i++) {
-            assertThat(room.enter(1, 0)).isTrue();
+            assertThat(requestBudget.enter(1, 0)).isTrue();
             ReadCall<Integer> call =
-                    new ReadCall<>(room, Freshness.of(Consistency.LINEARIZABLE), at -> 7, Long.MAX_VALUE);
+                    new ReadCall<>(requestBudget, Freshness.of(Consistency.LINEARIZABLE), at -> 7, Long.MAX_VALUE);
             reads.add(call.terms().guarantee(), call);
             reads.ask(driver, () -> true, 0);
         }
         assertThat(sent)
                 .containsExactly(
-                        frame(LEADER, new Edge.ReadIndex(FIRST_TOKEN + 1)),
-                        frame(LEADER, new Edge.ReadIndex(FIRST_TOKEN + 2)));
+                        frame(LEADER, new ControlMessage.ReadIndex(FIRST_TOKEN + 1)),
+                        frame(LEADER, new ControlMessage.ReadIndex(FIRST_TOKEN + 2)));
     }
 
     @Test
     void send_returns_false_if_the_transport_drops_the_request() {
         Outbox outbox = new Outbox(port(Transport.class), IDENTITY, journal, node -> false);
-        assertThat(outbox.send(LEADER, new Edge.ReadIndex(77))).isTrue();
+        assertThat(outbox.send(LEADER, new ControlMessage.ReadIndex(77))).isTrue();
         isConnected = false;
-        assertThat(outbox.send(LEADER, new Edge.ReadIndex(78))).isFalse();
+        assertThat(outbox.send(LEADER, new ControlMessage.ReadIndex(78))).isFalse();
     }
 }

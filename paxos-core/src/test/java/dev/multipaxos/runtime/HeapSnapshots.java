@@ -3,7 +3,7 @@ package dev.multipaxos.runtime;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.BootstrapConfig;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** A snapshot store that keeps one snapshot in memory. */
 public final class HeapSnapshots implements SnapshotStore {
 
-    public static final FoundingRecord FOUNDING = new FoundingRecord(
-            1, 1_024, 1 << 20, 4 << 20, "majority", 1, 1, List.of(new FoundingRecord.Founder(1, "local:1")));
+    public static final BootstrapConfig FOUNDING = new BootstrapConfig(
+            1, 1_024, 1 << 20, 4 << 20, "majority", 1, 1, List.of(new BootstrapConfig.Founder(1, "local:1")));
 
     private Bytes content = Bytes.EMPTY;
     private @Nullable Id newest;

@@ -25,14 +25,15 @@ import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.group.EventDispatcher;
+import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
-import dev.multipaxos.runtime.journal.Standing;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.LeaseClock;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.Outbox;
@@ -42,7 +43,7 @@ import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.ReadTerms.Guarantee;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -55,7 +56,7 @@ import org.junit.jupiter.api.Test;
 /** Tests lease reads on the leader of three members, with a manual clock. */
 class LeasedReadsTest {
 
-    private static final class Nothing implements StateMachine<Bytes, Bytes> {
+    private static final class StatelessMachine implements StateMachine<Bytes, Bytes> {
         @Override
         public Bytes apply(Context at, Bytes command) {
             return command;
@@ -125,10 +126,10 @@ class LeasedReadsTest {
             },
             100,
             0);
-    private final Mailbox<Inbox> mailbox = new Mailbox<>(1 << 20);
-    private final Room room = new Room(1 << 20, 0);
+    private final Mailbox<EventDispatcher> mailbox = new Mailbox<>(1 << 20);
+    private final RequestBudget requestBudget = new RequestBudget(1 << 20, 0);
     private final Execution<Bytes, Bytes> execution =
-            new Execution<>(new Nothing(), Codec.bytes(), Codec.bytes(), new Sessions(SessionRules.STANDARD));
+            new Execution<>(new StatelessMachine(), Codec.bytes(), Codec.bytes(), new Sessions(SessionRules.STANDARD));
     private final Applier apply = new Applier(
             execution,
             new SnapshotRestorer(new HeapSnapshots(), HeapSnapshots.FOUNDING, execution),
@@ -148,7 +149,7 @@ class LeasedReadsTest {
             ports);
 
     private JournalWriter journal() {
-        return new JournalWriter(unused(DurableStorage.class), 1, new Standing(), mailbox);
+        return new JournalWriter(unused(DurableStorage.class), 1, new JournalMetadata(), mailbox);
     }
 
     /** Returns a stub that fails when it is used, because all messages to peers must go through the driver. */
@@ -189,8 +190,9 @@ class LeasedReadsTest {
     }
 
     private CompletableFuture<Integer> read() {
-        assertThat(room.enter(1, 0)).isTrue();
-        ReadCall<Integer> call = new ReadCall<>(room, Freshness.of(Consistency.LEASE), at -> 7, Long.MAX_VALUE);
+        assertThat(requestBudget.enter(1, 0)).isTrue();
+        ReadCall<Integer> call =
+                new ReadCall<>(requestBudget, Freshness.of(Consistency.LEASE), at -> 7, Long.MAX_VALUE);
         reads.add(call.terms().guarantee(), call);
         return call.future();
     }
@@ -238,7 +240,7 @@ class LeasedReadsTest {
         nanos += 90;
         apply.work(10);
         assertThat(read).isNotDone();
-        List<Mail<? super Inbox>> letters = List.copyOf(mailbox.drain());
+        List<LoopEvent<? super EventDispatcher>> letters = List.copyOf(mailbox.drain());
         assertThat(letters)
                 .hasSize(1)
                 .first()
@@ -253,9 +255,9 @@ class LeasedReadsTest {
 
     @Test
     void a_query_that_throws_after_the_lease_expired_is_returned_for_confirmation() {
-        assertThat(room.enter(1, 0)).isTrue();
+        assertThat(requestBudget.enter(1, 0)).isTrue();
         ReadCall<Integer> call = new ReadCall<>(
-                room,
+                requestBudget,
                 Freshness.of(Consistency.LEASE),
                 at -> {
                     throw new IllegalStateException("no such key");
@@ -286,8 +288,9 @@ class LeasedReadsTest {
         confirm();
         apply.work(10);
         assertThat(confirmed).isDone();
-        assertThat(room.enter(1, 0)).isTrue();
-        ReadCall<Integer> call = new ReadCall<>(room, Freshness.within(Duration.ofSeconds(1)), at -> 7, Long.MAX_VALUE);
+        assertThat(requestBudget.enter(1, 0)).isTrue();
+        ReadCall<Integer> call =
+                new ReadCall<>(requestBudget, Freshness.within(Duration.ofSeconds(1)), at -> 7, Long.MAX_VALUE);
         reads.add(call.terms().guarantee(), call);
         turn();
         apply.work(10);
@@ -297,9 +300,9 @@ class LeasedReadsTest {
     }
 
     private CompletableFuture<Integer> readWithin(long ageNanos) {
-        assertThat(room.enter(1, 0)).isTrue();
+        assertThat(requestBudget.enter(1, 0)).isTrue();
         ReadCall<Integer> call =
-                new ReadCall<>(room, Freshness.within(Duration.ofNanos(ageNanos)), at -> 7, Long.MAX_VALUE);
+                new ReadCall<>(requestBudget, Freshness.within(Duration.ofNanos(ageNanos)), at -> 7, Long.MAX_VALUE);
         reads.add(call.terms().guarantee(), call);
         turn();
         apply.work(10);
@@ -335,9 +338,9 @@ class LeasedReadsTest {
 
     @Test
     void a_query_that_throws_under_a_valid_lease_fails_its_read() {
-        assertThat(room.enter(1, 0)).isTrue();
+        assertThat(requestBudget.enter(1, 0)).isTrue();
         ReadCall<Integer> call = new ReadCall<>(
-                room,
+                requestBudget,
                 Freshness.of(Consistency.LEASE),
                 at -> {
                     throw new IllegalStateException("no such key");

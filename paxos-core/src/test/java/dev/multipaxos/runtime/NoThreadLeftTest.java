@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.group.NodeThreads;
 import dev.multipaxos.runtime.loop.Job;
+import dev.multipaxos.runtime.loop.ListenerDispatcher;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
 import java.util.concurrent.CountDownLatch;
@@ -40,7 +42,7 @@ class NoThreadLeftTest {
     @Test
     void listener_events_do_not_fail_if_the_listener_thread_cannot_be_started() throws InterruptedException {
         CountDownLatch stopped = new CountDownLatch(1);
-        Herald herald = new Herald(
+        ListenerDispatcher listenerDispatcher = new ListenerDispatcher(
                 1,
                 new NodeListener() {
                     @Override
@@ -49,9 +51,9 @@ class NoThreadLeftTest {
                     }
                 },
                 new Meters(1, TimeSource.SYSTEM));
-        herald.begin(NONE);
-        herald.leaderChanged(2);
-        herald.stopped(new IllegalStateException());
+        listenerDispatcher.begin(NONE);
+        listenerDispatcher.leaderChanged(2);
+        listenerDispatcher.stopped(new IllegalStateException());
         assertThat(stopped.await(10, TimeUnit.SECONDS)).isTrue();
     }
 

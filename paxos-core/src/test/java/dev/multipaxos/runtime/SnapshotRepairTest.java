@@ -14,16 +14,17 @@ import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.group.EventDispatcher;
 import dev.multipaxos.runtime.journal.JournalHost;
+import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
-import dev.multipaxos.runtime.journal.Standing;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.runtime.snapshot.InitialSnapshotState;
 import dev.multipaxos.runtime.snapshot.JournalTrim;
-import dev.multipaxos.runtime.snapshot.Past;
 import dev.multipaxos.runtime.snapshot.SnapshotJob;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.session.ClientSession;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.Test;
 /** Tests when a node takes a snapshot to replace one that it has lost. */
 class SnapshotRepairTest {
 
-    private static final class Nothing implements StateMachine<Bytes, Bytes> {
+    private static final class StatelessMachine implements StateMachine<Bytes, Bytes> {
         @Override
         public Bytes apply(Context at, Bytes command) {
             return Bytes.EMPTY;
@@ -51,10 +52,10 @@ class SnapshotRepairTest {
         public void restore(InputStream in) {}
     }
 
-    private final Mailbox<Inbox> mailbox = new Mailbox<>(100);
+    private final Mailbox<EventDispatcher> mailbox = new Mailbox<>(100);
     private final HeapSnapshots store = new HeapSnapshots();
     private final Execution<Bytes, Bytes> execution =
-            new Execution<>(new Nothing(), Codec.bytes(), Codec.bytes(), new Sessions(SessionRules.STANDARD));
+            new Execution<>(new StatelessMachine(), Codec.bytes(), Codec.bytes(), new Sessions(SessionRules.STANDARD));
     private final Applier apply = new Applier(
             execution,
             new SnapshotRestorer(store, HeapSnapshots.FOUNDING, execution),
@@ -73,11 +74,11 @@ class SnapshotRepairTest {
             (proxy, method, arguments) -> method.getName().equals("space") ? DiskSpace.PLENTY : (Object) 0L);
 
     /** A node that has lost its snapshot, has trimmed its log up to slot 10, and must execute up to slot 12 again. */
-    private static final Past PAST = new Past(Snapshots.View.NONE, 0, 10, 12, -1);
+    private static final InitialSnapshotState PAST = new InitialSnapshotState(Snapshots.View.NONE, 0, 10, 12, -1);
 
     private static final Retention ON_DEMAND = Retention.defaults().withSnapshotEveryBytes(0);
 
-    private final JournalWriter journal = new JournalWriter(EMPTY_JOURNAL, 1, new Standing(), mailbox);
+    private final JournalWriter journal = new JournalWriter(EMPTY_JOURNAL, 1, new JournalMetadata(), mailbox);
     private final JournalTrim trim = new JournalTrim(
             1, ON_DEMAND, PAST, JournalHost.onThread(journal, mailbox::poke), from -> Long.MAX_VALUE, slot -> {});
     private final Snapshots snapshots = new Snapshots(1, ON_DEMAND, PAST, apply, job, journal, trim, event -> {});

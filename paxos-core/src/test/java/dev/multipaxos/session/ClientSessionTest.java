@@ -25,13 +25,13 @@ class ClientSessionTest {
     }
 
     private Call add() {
-        assertThat(session.hasRoom()).isTrue();
+        assertThat(session.hasCapacity()).isTrue();
         Call call = new Call(session.next());
         session.add(call);
         return call;
     }
 
-    private List<Call> shown() {
+    private List<Call> pendingCalls() {
         List<Call> calls = new ArrayList<>();
         session.forEach(calls::add);
         return calls;
@@ -46,7 +46,7 @@ class ClientSessionTest {
         assertThat(session.opened(first.session() - 1, 7))
                 .as("the response to another client's nonce")
                 .isFalse();
-        assertThat(session.hasRoom()).isFalse();
+        assertThat(session.hasCapacity()).isFalse();
         assertThat(session.opened(first.session(), 7)).isTrue();
         assertThat(session.opened(again.session(), 8)).isFalse();
         assertThat(session.id()).isEqualTo(7);
@@ -59,12 +59,12 @@ class ClientSessionTest {
         Call second = add();
         add();
         add();
-        assertThat(session.hasRoom()).isFalse();
+        assertThat(session.hasCapacity()).isFalse();
 
         assertThat(session.take(second)).isTrue();
         session.raiseFloor();
         assertThat(session.floor()).isEqualTo(1);
-        assertThat(session.hasRoom()).isFalse();
+        assertThat(session.hasCapacity()).isFalse();
 
         assertThat(session.take(first)).isTrue();
         session.raiseFloor();
@@ -94,7 +94,7 @@ class ClientSessionTest {
 
         assertThat(lost).containsExactly(first, second);
         assertThat(session.isOpen()).isFalse();
-        assertThat(shown()).isEmpty();
+        assertThat(pendingCalls()).isEmpty();
         open(8);
         assertThat(add().sequence()).isEqualTo(1);
     }
@@ -102,7 +102,7 @@ class ClientSessionTest {
     @Test
     void the_idle_time_of_a_session_is_measured_from_its_last_request() {
         open(7);
-        session.said(10);
+        session.recordSent(10);
 
         assertThat(session.isSilent(15, 5)).isFalse();
         assertThat(session.isSilent(16, 5)).isTrue();
@@ -120,7 +120,7 @@ class ClientSessionTest {
         ClientSession<Call> wide = wide();
         List<Call> open = new ArrayList<>();
         for (int round = 0; round < 300; round++) {
-            for (int more = random.nextInt(2 << random.nextInt(9)); more > 0 && wide.hasRoom(); more--) {
+            for (int more = random.nextInt(2 << random.nextInt(9)); more > 0 && wide.hasCapacity(); more--) {
                 Call call = new Call(wide.next());
                 wide.add(call);
                 open.add(call);
@@ -140,9 +140,9 @@ class ClientSessionTest {
 
             assertThat(wide.floor())
                     .isEqualTo(open.isEmpty() ? wide.next() : open.get(0).sequence());
-            List<Call> shown = new ArrayList<>();
-            wide.forEachUnordered(shown::add);
-            assertThat(shown).containsExactlyInAnyOrderElementsOf(open);
+            List<Call> pendingCalls = new ArrayList<>();
+            wide.forEachUnordered(pendingCalls::add);
+            assertThat(pendingCalls).containsExactlyInAnyOrderElementsOf(open);
         }
     }
 
@@ -164,7 +164,7 @@ class ClientSessionTest {
         List<Call> all = new ArrayList<>();
         try {
             for (int round = 0; round < 200; round++) {
-                while (wide.hasRoom()) {
+                while (wide.hasCapacity()) {
                     wide.add(new Call(wide.next()));
                 }
                 wide.takeAll(all::add);

@@ -5,6 +5,18 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Register;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.peer.PeerFrames;
+import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.RuntimeRecord;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,7 +33,7 @@ import java.util.function.Function;
  * @param encode encodes an instance, including head and body
  * @param decode the inverse of {@code encode}
  */
-record Format(String name, Function<Samples, Object> sample, Function<Object, Bytes> encode, Decode decode) {
+public record Format(String name, Function<Samples, Object> sample, Function<Object, Bytes> encode, Decode decode) {
 
     @Override
     public String toString() {
@@ -33,7 +45,7 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
     }
 
     /** Concatenates head and body, as a transport or a storage does. */
-    static Bytes joined(Bytes head, Bytes body) {
+    public static Bytes joined(Bytes head, Bytes body) {
         byte[] whole = new byte[head.length() + body.length()];
         System.arraycopy(head.array(), head.offset(), whole, 0, head.length());
         System.arraycopy(body.array(), body.offset(), whole, head.length(), body.length());
@@ -41,7 +53,7 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
     }
 
     /** {@return the head, prefixed with its length as a varint} */
-    static Bytes behindItsLength(Bytes head) {
+    static Bytes lengthPrefixed(Bytes head) {
         byte[] length = new byte[CodedOutputStream.computeUInt32SizeNoTag(head.length())];
         try {
             CodedOutputStream.newInstance(length).writeUInt32NoTag(head.length());
@@ -52,7 +64,7 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
     }
 
     /** The envelope and the content of a frame between members. */
-    record Framed(Envelope envelope, Object said) {}
+    public record Framed(Envelope envelope, Object content) {}
 
     static Format named(String name) {
         return all().stream()
@@ -102,29 +114,30 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
         all.add(record("record.Chosen", 3, Samples::chosen));
         all.add(record("record.ChosenUpTo", 4, Samples::chosenUpTo));
         all.add(record("record.Installed", 5, Samples::installed));
-        all.add(runtimes("record.Pinned", 16, Samples::pinned));
-        all.add(runtimes("record.Confirmed", 17, Samples::confirmed));
-        all.add(runtimes("record.LeaseLimit", 18, Samples::leaseLimit));
-        all.add(runtimes("record.Contacts", 19, Samples::knownContacts));
+        all.add(runtimeRecord("record.Pinned", 16, Samples::peerStorageRecord));
+        all.add(runtimeRecord("record.Confirmed", 17, Samples::bootstrapConfirmedRecord));
+        all.add(runtimeRecord("record.LeaseLimit", 18, Samples::leaseLimit));
+        all.add(runtimeRecord("record.Contacts", 19, Samples::knownContacts));
         all.add(hello("hello.Member", Samples::member));
         all.add(hello("hello.Client", Samples::client));
         all.add(hello("hello.Refusal", Samples::refusal));
         all.add(new Format(
                 "FoundingRecord",
-                Samples::foundingRecord,
-                record -> FoundingRecordCodec.encode((FoundingRecord) record),
-                FoundingRecordCodec::decode));
+                Samples::bootstrapConfig,
+                record -> BootstrapConfigCodec.encode((BootstrapConfig) record),
+                BootstrapConfigCodec::decode));
         all.add(new Format(
                 "FoundingRecord.restored",
                 Samples::restoredRecord,
-                record -> FoundingRecordCodec.encode((FoundingRecord) record),
-                FoundingRecordCodec::decode));
+                record -> BootstrapConfigCodec.encode((BootstrapConfig) record),
+                BootstrapConfigCodec::decode));
         all.add(new Format(
                 "Register",
                 Samples::register,
                 register -> RegisterCodec.encode((Register) register),
                 RegisterCodec::decode));
-        all.add(new Format("Levels", Samples::levels, levels -> ((Levels) levels).encode(), Levels::decode));
+        all.add(new Format(
+                "Levels", Samples::levels, levels -> ((FeatureLevels) levels).encode(), FeatureLevels::decode));
         all.add(new Format(
                 "Requirement",
                 Samples::requirement,
@@ -161,21 +174,23 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
                 ((List<?>) commands).stream().map(Command.class::cast).toList());
     }
 
-    private static Format peer(String name, Function<Samples, Object> said) {
+    private static Format peer(String name, Function<Samples, Object> content) {
         return new Format(
                 name,
-                samples -> new Framed(samples.envelope(), said.apply(samples)),
+                samples -> new Framed(samples.envelope(), content.apply(samples)),
                 framed -> encodePeer((Framed) framed),
                 Format::decodePeer);
     }
 
     static Bytes encodePeer(Framed framed) {
-        return framed.said() instanceof Message message
+        return framed.content() instanceof Message message
                 ? joined(PeerCodec.head(framed.envelope(), message), PeerCodec.body(message))
-                : joined(PeerCodec.head(framed.envelope(), (Edge) framed.said()), PeerCodec.body((Edge) framed.said()));
+                : joined(
+                        PeerCodec.head(framed.envelope(), (ControlMessage) framed.content()),
+                        PeerCodec.body((ControlMessage) framed.content()));
     }
 
-    static Framed decodePeer(Bytes frame) throws WireException {
+    public static Framed decodePeer(Bytes frame) throws WireException {
         List<Framed> received = new ArrayList<>(1);
         PeerCodec.decode(frame, new PeerFrames() {
             @Override
@@ -184,8 +199,8 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
             }
 
             @Override
-            public void onEdge(Envelope envelope, Edge edge) {
-                received.add(new Framed(envelope, edge));
+            public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+                received.add(new Framed(envelope, controlMessage));
             }
         });
         if (received.size() != 1) {
@@ -202,7 +217,7 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
                 bytes -> RecordCodec.decode(kind, bytes));
     }
 
-    private static Format runtimes(String name, int kind, Function<Samples, Object> sample) {
+    private static Format runtimeRecord(String name, int kind, Function<Samples, Object> sample) {
         return new Format(
                 name,
                 sample,

@@ -13,7 +13,17 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
-import dev.multipaxos.wire.ReadTerms.Guarantee;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ReadTerms;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
+import dev.multipaxos.wire.stored.Contacts;
+import dev.multipaxos.wire.stored.LeaseLimit;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,12 +53,12 @@ class GoldenBytesTest {
             Register.founded(Configuration.majority(1, 2, 3)).after(42, new Value.Reconfigure(5, 0, MEMBERS));
     private static final List<Contact> CONTACTS =
             List.of(new Contact(1, "a.example:7001", 3), new Contact(4, "d.example:7001", 1));
-    private static final Wish WISH = new Wish(5, 0, Set.of(3), Set.of(4), 0, 0);
-    private static final WishProgress PROGRESS = new WishProgress(5, 4, 300, "it is away", false);
+    private static final ChangeRequest WISH = new ChangeRequest(5, 0, Set.of(3), Set.of(4), 0, 0);
+    private static final ChangeStatus PROGRESS = new ChangeStatus(5, 4, 300, "it is away", false);
     private static final Path FILE = Path.of("src", "test", "resources", "dev", "multipaxos", "wire", "golden.txt");
 
     private static final Ballot BALLOT = new Ballot(7, 2);
-    private static final Levels LEVELS = new Levels(1, 2, 3 << 20, 16 << 20);
+    private static final FeatureLevels LEVELS = new FeatureLevels(1, 2, 3 << 20, 16 << 20);
     private static final Command COMMAND =
             new Command(Command.Kind.APPLY, 0x0102030405060708L, 300, 299, Bytes.utf8("put"));
     private static final Value.Batch BATCH = new Value.Batch(1_790_000_000_000L, Commands.encode(List.of(COMMAND)));
@@ -89,9 +99,9 @@ class GoldenBytesTest {
 
     @Test
     void the_cluster_id_matches_its_golden_value() {
-        Bytes encoded = FoundingRecordCodec.encode(foundation());
+        Bytes encoded = BootstrapConfigCodec.encode(sampleBootstrapRecord());
 
-        assertThat(FoundingRecordCodec.clusterId(encoded)).isEqualTo(5162005580712845148L);
+        assertThat(BootstrapConfigCodec.clusterId(encoded)).isEqualTo(5162005580712845148L);
     }
 
     static Map<String, String> golden() throws IOException {
@@ -169,44 +179,46 @@ class GoldenBytesTest {
         peer(all, "TakeOver", new Message.TakeOver(BALLOT));
         peer(all, "QuorumRead", new Message.QuorumRead(1L << 41));
         peer(all, "QuorumReadReply", new Message.QuorumReadReply(1L << 41, 40));
-        peer(all, "HandOver", new Edge.HandOver(3));
-        peer(all, "HandOverRefused", new Edge.HandOverRefused(3, "node 3 is no member"));
-        peer(all, "Forward", new Edge.Forward(11, BATCH.commands()));
-        peer(all, "ForwardRefused", new Edge.ForwardRefused(11, true, 3));
-        peer(all, "CommandRefused", new Edge.CommandRefused(11, 77, 5, "it cannot be decoded"));
-        peer(all, "ReadIndex", new Edge.ReadIndex(12));
-        peer(all, "ReadIndexReply", new Edge.ReadIndexReply(12, true, 43, 3));
-        Edge.SnapshotId snapshot = new Edge.SnapshotId(43, 1 << 20, 0xdeadbeef);
-        peer(all, "SnapshotOffer", new Edge.SnapshotOffer(snapshot));
-        peer(all, "SnapshotRequest", new Edge.SnapshotRequest(snapshot, 1 << 18, 1 << 17));
-        peer(all, "SnapshotChunk", new Edge.SnapshotChunk(snapshot, 1 << 18, Bytes.utf8("part")));
-        peer(all, "SnapshotGone", new Edge.SnapshotGone(snapshot));
-        peer(all, "SnapshotWanted", new Edge.SnapshotWanted(7));
-        peer(all, "DiskFull", new Edge.DiskFull("1000 bytes are left"));
+        peer(all, "HandOver", new ControlMessage.HandOver(3));
+        peer(all, "HandOverRefused", new ControlMessage.HandOverRefused(3, "node 3 is no member"));
+        peer(all, "Forward", new ControlMessage.Forward(11, BATCH.commands()));
+        peer(all, "ForwardRefused", new ControlMessage.ForwardRefused(11, true, 3));
+        peer(all, "CommandRefused", new ControlMessage.CommandRefused(11, 77, 5, "it cannot be decoded"));
+        peer(all, "ReadIndex", new ControlMessage.ReadIndex(12));
+        peer(all, "ReadIndexReply", new ControlMessage.ReadIndexReply(12, true, 43, 3));
+        ControlMessage.SnapshotId snapshot = new ControlMessage.SnapshotId(43, 1 << 20, 0xdeadbeef);
+        peer(all, "SnapshotOffer", new ControlMessage.SnapshotOffer(snapshot));
+        peer(all, "SnapshotRequest", new ControlMessage.SnapshotRequest(snapshot, 1 << 18, 1 << 17));
+        peer(all, "SnapshotChunk", new ControlMessage.SnapshotChunk(snapshot, 1 << 18, Bytes.utf8("part")));
+        peer(all, "SnapshotGone", new ControlMessage.SnapshotGone(snapshot));
+        peer(all, "SnapshotWanted", new ControlMessage.SnapshotWanted(7));
+        peer(all, "DiskFull", new ControlMessage.DiskFull("1000 bytes are left"));
         peer(
                 all,
                 "CopyDigest",
-                new Edge.CopyDigest(
+                new ControlMessage.CopyDigest(
                         43, 0x1122334455667788L, 5, 0x5566778899aabbccL, Bytes.utf8("markmark"), OptionalLong.of(7)));
-        peer(all, "PinRequest", new Edge.PinRequest());
-        peer(all, "PinReply", new Edge.PinReply(0x1122334455667788L));
-        peer(all, "Addresses", new Edge.Addresses(CONTACTS));
-        peer(all, "ChangeMembers", new Edge.ChangeMembers(WISH));
-        peer(all, "ChangeProgress", new Edge.ChangeProgress(PROGRESS));
+        peer(all, "PinRequest", new ControlMessage.PinRequest());
+        peer(all, "PinReply", new ControlMessage.PinReply(0x1122334455667788L));
+        peer(all, "Addresses", new ControlMessage.Addresses(CONTACTS));
+        peer(all, "ChangeMembers", new ControlMessage.ChangeMembers(WISH));
+        peer(all, "ChangeProgress", new ControlMessage.ChangeProgress(PROGRESS));
         peer(
                 all,
                 "ChangeProgress of-members-that-govern",
-                new Edge.ChangeProgress(new WishProgress(5, 0, 0, "", false, 42, false, true)));
+                new ControlMessage.ChangeProgress(new ChangeStatus(5, 0, 0, "", false, 42, false, true)));
         all.put("record.Promised", new Record.Promised(BALLOT));
         all.put("record.Accepted", new Record.Accepted(43, BALLOT, BATCH));
         all.put("record.Accepted no-op", new Record.Accepted(43, BALLOT, Value.NO_OP));
         all.put("record.Chosen", new Record.Chosen(43, BATCH));
         all.put("record.ChosenUpTo", new Record.ChosenUpTo(43));
         all.put("record.Installed", new Record.Installed(43));
-        all.put("record.Pinned", new Pinned(3, 0x1122334455667788L, 0, 0));
-        all.put("record.Pinned seen", new Pinned(3, 0x1122334455667788L, 4, 1 << 20));
-        all.put("record.Pinned in a cluster", new Pinned(3, 0x1122334455667788L, 4, 1 << 20, 0x8877665544332211L));
-        all.put("record.Confirmed", new Confirmed(0x1122334455667788L));
+        all.put("record.Pinned", new PeerStorageRecord(3, 0x1122334455667788L, 0, 0));
+        all.put("record.Pinned seen", new PeerStorageRecord(3, 0x1122334455667788L, 4, 1 << 20));
+        all.put(
+                "record.Pinned in a cluster",
+                new PeerStorageRecord(3, 0x1122334455667788L, 4, 1 << 20, 0x8877665544332211L));
+        all.put("record.Confirmed", new BootstrapConfirmedRecord(0x1122334455667788L));
         all.put("record.LeaseLimit", new LeaseLimit(250_000_000));
         all.put("record.Contacts", new Contacts(CONTACTS));
         all.put("record.Accepted change", new Record.Accepted(43, BALLOT, new Value.Reconfigure(5, 0, MEMBERS)));
@@ -214,16 +226,18 @@ class GoldenBytesTest {
                 "record.Accepted change-with-zones",
                 new Record.Accepted(43, BALLOT, new Value.Reconfigure(5, 0, ZONES)));
         all.put("record.Accepted end-of-change", new Record.Accepted(43, BALLOT, new Value.Settled(42)));
-        all.put("hello.Member", greeting(0, Levels.NONE, "", 0, Contact.Kind.UNKNOWN, 0, ""));
-        all.put("hello.Member with-life", greeting(LIFE, Levels.NONE, "", 0, Contact.Kind.UNKNOWN, 0, ""));
-        all.put("hello.Member with-levels", greeting(LIFE, LEVELS, "", 0, Contact.Kind.UNKNOWN, 0, ""));
-        all.put("hello.Member with-address", greeting(LIFE, LEVELS, "a.example:7001", 0, Contact.Kind.UNKNOWN, 0, ""));
+        all.put("hello.Member", memberHello(0, FeatureLevels.NONE, "", 0, Contact.Kind.UNKNOWN, 0, ""));
+        all.put("hello.Member with-life", memberHello(LIFE, FeatureLevels.NONE, "", 0, Contact.Kind.UNKNOWN, 0, ""));
+        all.put("hello.Member with-levels", memberHello(LIFE, LEVELS, "", 0, Contact.Kind.UNKNOWN, 0, ""));
+        all.put(
+                "hello.Member with-address",
+                memberHello(LIFE, LEVELS, "a.example:7001", 0, Contact.Kind.UNKNOWN, 0, ""));
         all.put(
                 "hello.Member with-first-change",
-                greeting(LIFE, LEVELS, "a.example:7001", 0, Contact.Kind.UNKNOWN, 0x1122334455667788L, ""));
+                memberHello(LIFE, LEVELS, "a.example:7001", 0, Contact.Kind.UNKNOWN, 0x1122334455667788L, ""));
         all.put(
                 "hello.Member with-zone",
-                greeting(LIFE, LEVELS, "a.example:7001", -1, Contact.Kind.WITNESS, 0x1122334455667788L, "east"));
+                memberHello(LIFE, LEVELS, "a.example:7001", -1, Contact.Kind.WITNESS, 0x1122334455667788L, "east"));
         all.put("hello.Client", new Hello.Client(1, 0x5566778899aabbccL, 1));
         all.put("hello.Refusal", new Hello.Refusal(1, "another cluster: look at the addresses"));
         for (Hello.Cause cause : Hello.Cause.values()) {
@@ -233,25 +247,25 @@ class GoldenBytesTest {
         }
         all.put(
                 "client.ChangeMembers count-zones",
-                new ClientMessage.ChangeMembers(new Wish(5, 0, Set.of(3), Set.of(4), 3, 1, false, true)));
-        all.put("FoundingRecord", foundation());
+                new ClientMessage.ChangeMembers(new ChangeRequest(5, 0, Set.of(3), Set.of(4), 3, 1, false, true)));
+        all.put("FoundingRecord", sampleBootstrapRecord());
         all.put(
                 "FoundingRecord.restored",
-                foundation().withOrigin(new FoundingRecord.Origin(0x0102030405060708L, 9, 43, 2, true)));
+                sampleBootstrapRecord().withOrigin(new BootstrapConfig.Origin(0x0102030405060708L, 9, 43, 2, true)));
         all.put(
                 "FoundingRecord with-zones",
-                new FoundingRecord(
+                new BootstrapConfig(
                         1,
                         1024,
                         1 << 20,
                         4 << 20,
-                        FoundingRecord.ZONES,
+                        BootstrapConfig.ZONES,
                         1,
                         2,
                         List.of(
-                                new FoundingRecord.Founder(1, "a.example:7001", "east"),
-                                new FoundingRecord.Founder(2, "b.example:7001", "east"),
-                                new FoundingRecord.Founder(3, "c.example:7001", "west"))));
+                                new BootstrapConfig.Founder(1, "a.example:7001", "east"),
+                                new BootstrapConfig.Founder(2, "b.example:7001", "east"),
+                                new BootstrapConfig.Founder(3, "c.example:7001", "west"))));
         all.put("Register", REGISTER);
         all.put("Levels", LEVELS);
         all.put("Requirement", new Requirement(LEVELS, "another storage speaks for node 2", false));
@@ -286,10 +300,12 @@ class GoldenBytesTest {
         all.put("client.Describe", new ClientMessage.Describe(7));
         all.put(
                 "client.Description",
-                new ClientMessage.Description(7, FoundingRecordCodec.encode(foundation()), 2, REGISTER, CONTACTS));
+                new ClientMessage.Description(
+                        7, BootstrapConfigCodec.encode(sampleBootstrapRecord()), 2, REGISTER, CONTACTS));
         all.put(
                 "client.Description with-leader",
-                new ClientMessage.Description(7, FoundingRecordCodec.encode(foundation()), 2, REGISTER, CONTACTS, 4));
+                new ClientMessage.Description(
+                        7, BootstrapConfigCodec.encode(sampleBootstrapRecord()), 2, REGISTER, CONTACTS, 4));
         all.put("client.ChangeMembers", new ClientMessage.ChangeMembers(WISH));
         all.put("client.ChangeProgress", new ClientMessage.ChangeProgress(PROGRESS));
         all.put(
@@ -315,7 +331,7 @@ class GoldenBytesTest {
         all.put(
                 "snapshot.Header with-members",
                 new SnapshotPart.Header(43, 1_790_000_000_000L, 1_790_000_000_007L, 1, 2, LEVELS, REGISTER));
-        all.put("snapshot.Configuration", new SnapshotPart.Configuration(1, foundation()));
+        all.put("snapshot.Configuration", new SnapshotPart.Configuration(1, sampleBootstrapRecord()));
         all.put("snapshot.Session", new SnapshotPart.Session(0x0102030405060708L, 1_790_000_000_000L, 299, 1));
         all.put("snapshot.Answer", new SnapshotPart.Answer(300, Bytes.utf8("answer")));
         for (Command.Kind kind : Command.Kind.values()) {
@@ -325,13 +341,13 @@ class GoldenBytesTest {
         return all;
     }
 
-    private static void peer(Map<String, Object> all, String name, Object said) {
+    private static void peer(Map<String, Object> all, String name, Object content) {
         Envelope envelope = new Envelope(0x5566778899aabbccL, 1, 2, 3, 77, 4, 1 << 20);
-        all.put(name, new Format.Framed(envelope, said));
+        all.put(name, new Format.Framed(envelope, content));
     }
 
-    private static FoundingRecord foundation() {
-        return new FoundingRecord(
+    private static BootstrapConfig sampleBootstrapRecord() {
+        return new BootstrapConfig(
                 1,
                 1024,
                 1 << 20,
@@ -340,14 +356,20 @@ class GoldenBytesTest {
                 2,
                 2,
                 List.of(
-                        new FoundingRecord.Founder(1, "a.example:7001"),
-                        new FoundingRecord.Founder(2, "b.example:7001"),
-                        new FoundingRecord.Founder(3, "c.example:7001")));
+                        new BootstrapConfig.Founder(1, "a.example:7001"),
+                        new BootstrapConfig.Founder(2, "b.example:7001"),
+                        new BootstrapConfig.Founder(3, "c.example:7001")));
     }
 
-    private static Hello.Member greeting(
-            long life, Levels levels, String address, int priority, Contact.Kind kind, long firstChange, String zone) {
-        Bytes founded = FoundingRecordCodec.encode(foundation());
+    private static Hello.Member memberHello(
+            long life,
+            FeatureLevels levels,
+            String address,
+            int priority,
+            Contact.Kind kind,
+            long firstChange,
+            String zone) {
+        Bytes founded = BootstrapConfigCodec.encode(sampleBootstrapRecord());
         return new Hello.Member(
                 1,
                 0x5566778899aabbccL,

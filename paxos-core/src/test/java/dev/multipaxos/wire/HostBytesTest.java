@@ -6,7 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
-import dev.multipaxos.wire.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.CatalogCodec;
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.HostEntry;
+import dev.multipaxos.wire.catalog.HostHeartbeat;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.StateRecord;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -75,20 +85,22 @@ class HostBytesTest {
 
     @Test
     void a_host_heartbeat_matches_its_golden_bytes() throws IOException {
-        Beat beat = new Beat(
-                new Beat.Sender(0x77, 2, 3, 4, List.of(1, 3), 10, true),
-                new Beat.Heard(5, 6, 7, true),
-                new Beat.Claims(
+        HostHeartbeat hostHeartbeat = new HostHeartbeat(
+                new HostHeartbeat.Sender(0x77, 2, 3, 4, List.of(1, 3), 10, true),
+                new HostHeartbeat.Heard(5, 6, 7, true),
+                new HostHeartbeat.Claims(
                         12,
                         14,
-                        List.of(new Beat.Claim(8, new Ballot(9, 10_002), 11), new Beat.Claim(9, Ballot.ZERO, 0))));
-        Bytes frame = Head.concatenated(List.of(Beat.HEAD, beat.body()));
+                        List.of(
+                                new HostHeartbeat.Claim(8, new Ballot(9, 10_002), 11),
+                                new HostHeartbeat.Claim(9, Ballot.ZERO, 0))));
+        Bytes frame = HeaderFields.concatenated(List.of(HostHeartbeat.HEAD, hostHeartbeat.body()));
 
-        assertThat(Beat.isIn(frame)).isTrue();
+        assertThat(HostHeartbeat.isIn(frame)).isTrue();
         assertGolden(
-                beat,
+                hostHeartbeat,
                 frame,
-                Beat::decode,
+                HostHeartbeat::decode,
                 "00 097700000000000000 1002 1803 2004 2805 3006 3807 4001 4a020103 500a 5801"
                         + " 600c 680e 7209 0809924e0b 09000000");
     }
@@ -98,7 +110,7 @@ class HostBytesTest {
         String minusOne = "ffffffffffffffffff01";
         String beyondInt = "8180808010";
         assertRefused(
-                Beat::decode,
+                HostHeartbeat::decode,
                 "00 7203 010101",
                 "00 7204 00010101",
                 "00 7204 01010001",
@@ -163,15 +175,15 @@ class HostBytesTest {
 
     @Test
     void the_address_of_a_peer_frame_is_read_from_its_head_and_the_frame_is_not_a_host_heartbeat() throws IOException {
-        Envelope envelope = new Envelope(-1, FoundingRecord.CATALOG, 10_002, 3, 0x77, 5, 6);
+        Envelope envelope = new Envelope(-1, BootstrapConfig.CATALOG, 10_002, 3, 0x77, 5, 6);
         for (Bytes head : List.of(
                 PeerCodec.head(envelope, new Message.Rejected(new Ballot(1, 2))),
-                PeerCodec.head(envelope, new Edge.PinRequest()))) {
-            assertThat(Beat.isIn(head)).isFalse();
-            assertThat(PeerCodec.address(head)).isEqualTo(new Envelope(0, FoundingRecord.CATALOG, 10_002, 3, 0, 0, 0));
+                PeerCodec.head(envelope, new ControlMessage.PinRequest()))) {
+            assertThat(HostHeartbeat.isIn(head)).isFalse();
+            assertThat(PeerCodec.address(head)).isEqualTo(new Envelope(0, BootstrapConfig.CATALOG, 10_002, 3, 0, 0, 0));
             assertSurvivesChanges(head, PeerCodec::address);
         }
-        assertThat(Beat.isIn(Bytes.EMPTY)).isFalse();
+        assertThat(HostHeartbeat.isIn(Bytes.EMPTY)).isFalse();
         assertRefused(PeerCodec::address, "", "ffffffff07", "ffffffff0f", "0100");
     }
 }

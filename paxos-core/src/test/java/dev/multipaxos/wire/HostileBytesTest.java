@@ -72,12 +72,12 @@ class HostileBytesTest {
         for (int pattern = 0; pattern < 256; pattern++) {
             byte[] same = new byte[4_000];
             Arrays.fill(same, (byte) pattern);
-            check(format, "all " + pattern, Format.behindItsLength(Bytes.wrap(same)));
+            check(format, "all " + pattern, Format.lengthPrefixed(Bytes.wrap(same)));
             check(format, "all " + pattern + ", no length", Bytes.wrap(same));
             for (int i = 1; i < same.length; i += 2) {
                 same[i] = 0; // Encodes empty messages or zeros.
             }
-            check(format, pattern + " alternating with 0", Format.behindItsLength(Bytes.wrap(same)));
+            check(format, pattern + " alternating with 0", Format.lengthPrefixed(Bytes.wrap(same)));
             check(format, pattern + " alternating with 0, no length", Bytes.wrap(same));
         }
     }
@@ -87,7 +87,7 @@ class HostileBytesTest {
     void nested_protobuf_groups_do_not_overflow_the_stack(Format format) {
         byte[] groups = new byte[1 << 20];
         Arrays.fill(groups, (byte) 0x0b); // The start-group tag of field 1.
-        assertThatThrownBy(() -> format.decode().decode(Format.behindItsLength(Bytes.wrap(groups))))
+        assertThatThrownBy(() -> format.decode().decode(Format.lengthPrefixed(Bytes.wrap(groups))))
                 .isInstanceOf(WireException.class);
     }
 
@@ -106,7 +106,7 @@ class HostileBytesTest {
                     + bytes.length() + ", and the outcome was " + said);
         }
         if (said != null) {
-            checkItMakesSense(format, which, said);
+            checkRoundTrip(format, which, said);
         }
     }
 
@@ -124,7 +124,7 @@ class HostileBytesTest {
     }
 
     /** Checks that a decoded object survives an encoding round trip. */
-    private static void checkItMakesSense(Format format, String which, Object said) {
+    private static void checkRoundTrip(Format format, String which, Object said) {
         try {
             Object again = format.decode().decode(format.encode().apply(said));
             if (!again.equals(said)) {

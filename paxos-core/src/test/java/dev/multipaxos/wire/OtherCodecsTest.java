@@ -7,13 +7,21 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.wire.ReadTerms.Guarantee;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
 import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
 import dev.multipaxos.wire.proto.HandshakeProto.ClientGreeting;
 import dev.multipaxos.wire.proto.HandshakeProto.Greeting;
 import dev.multipaxos.wire.proto.HandshakeProto.MemberGreeting;
 import dev.multipaxos.wire.proto.JournalProto.PinnedHead;
+import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
+import dev.multipaxos.wire.stored.LeaseLimit;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RecordCodec;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -41,7 +49,7 @@ class OtherCodecsTest {
 
     @Test
     void a_record_that_is_not_a_protocol_record_is_refused_with_its_kind() {
-        Bytes bytes = RecordCodec.encode(new Pinned(1, 2, 3, 4));
+        Bytes bytes = RecordCodec.encode(new PeerStorageRecord(1, 2, 3, 4));
 
         refused(() -> RecordCodec.decode(16, bytes), "record kind 16 belongs to the runtime, not to the protocol");
         refused(() -> RecordCodec.decode(9, bytes.slice(0, 0)), "no record of kind 9");
@@ -61,16 +69,18 @@ class OtherCodecsTest {
                 () -> RecordCodec.decode(4, Format.joined(chosenUpTo, COMMANDS)),
                 "the body has 8 bytes that no head speaks of");
         refused(
-                () -> RecordCodec.decodeRuntimes(16, RecordCodec.encode(new Pinned(0, 5, 1, 1))),
+                () -> RecordCodec.decodeRuntimes(16, RecordCodec.encode(new PeerStorageRecord(0, 5, 1, 1))),
                 "the pinned is node 0");
         refused(() -> RecordCodec.decodeRuntimes(16, pinned(1, 0)), "node 1 is pinned to no storage");
         refused(() -> RecordCodec.decodeRuntimes(18, RecordCodec.encode(new LeaseLimit(-1))), "the length of leases");
-        refused(() -> RecordCodec.decodeRuntimes(17, RecordCodec.encode(new Confirmed(0))), "no storage is confirmed");
+        refused(
+                () -> RecordCodec.decodeRuntimes(17, RecordCodec.encode(new BootstrapConfirmedRecord(0))),
+                "no storage is confirmed");
         refused(() -> RecordCodec.decodeRuntimes(4, chosenUpTo), "record kind 4 is none of the runtime's");
     }
 
     private static Bytes pinned(int node, long storageId) {
-        return Format.behindItsLength(Bytes.wrap(PinnedHead.newBuilder()
+        return Format.lengthPrefixed(Bytes.wrap(PinnedHead.newBuilder()
                 .setNode(node)
                 .setStorageId(storageId)
                 .build()
@@ -102,47 +112,50 @@ class OtherCodecsTest {
 
     @Test
     void an_invalid_bootstrap_configuration_is_not_encoded() {
-        FoundingRecord.Founder one = new FoundingRecord.Founder(1, "a:1");
-        FoundingRecord.Founder two = new FoundingRecord.Founder(2, "b:1");
+        BootstrapConfig.Founder one = new BootstrapConfig.Founder(1, "a:1");
+        BootstrapConfig.Founder two = new BootstrapConfig.Founder(2, "b:1");
 
-        notFounded(foundation(1024, 1), "a founding record with 0 founders; there must be 1 to 64");
-        notFounded(
-                foundation(1024, 1, two, one), "founder 1 after 2; founders have positive ids, each once, ascending");
-        notFounded(foundation(1024, 1, one, one), "founder 1 after 1");
-        notFounded(foundation(1024, 1, new FoundingRecord.Founder(1, "")), "founder 1 has no address");
-        notFounded(foundation(0, 1, one), "alpha is 0 but must be positive");
-        notFounded(foundation(1024, 3, one, two), "a quorum of 3 for phase 1 among 2 founders");
-        FoundingRecord.Founder east = new FoundingRecord.Founder(1, "a:1", "east");
-        notFounded(foundation(1024, 1, east, two), "founder 1 has a zone, and the quorum system is `majority`");
-        notFounded(zones(1, east, two), "founder 2 has no zone, and the quorum system is `zones`");
-        notFounded(
-                zones(2, east, new FoundingRecord.Founder(2, "b:1", "east")),
+        assertNotEncoded(majorityRecord(1024, 1), "a founding record with 0 founders; there must be 1 to 64");
+        assertNotEncoded(
+                majorityRecord(1024, 1, two, one),
+                "founder 1 after 2; founders have positive ids, each once, ascending");
+        assertNotEncoded(majorityRecord(1024, 1, one, one), "founder 1 after 1");
+        assertNotEncoded(majorityRecord(1024, 1, new BootstrapConfig.Founder(1, "")), "founder 1 has no address");
+        assertNotEncoded(majorityRecord(0, 1, one), "alpha is 0 but must be positive");
+        assertNotEncoded(majorityRecord(1024, 3, one, two), "a quorum of 3 for phase 1 among 2 founders");
+        BootstrapConfig.Founder east = new BootstrapConfig.Founder(1, "a:1", "east");
+        assertNotEncoded(
+                majorityRecord(1024, 1, east, two), "founder 1 has a zone, and the quorum system is `majority`");
+        assertNotEncoded(zones(1, east, two), "founder 2 has no zone, and the quorum system is `zones`");
+        assertNotEncoded(
+                zones(2, east, new BootstrapConfig.Founder(2, "b:1", "east")),
                 "a quorum of 2 for phase 1 among 1 zones");
     }
 
-    private static void notFounded(FoundingRecord record, String why) {
-        assertThatThrownBy(() -> FoundingRecordCodec.encode(record))
+    private static void assertNotEncoded(BootstrapConfig record, String why) {
+        assertThatThrownBy(() -> BootstrapConfigCodec.encode(record))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(why);
     }
 
     @Test
     void the_cluster_id_is_derived_from_the_bootstrap_configuration() {
-        FoundingRecord.Founder one = new FoundingRecord.Founder(1, "a:1");
-        Bytes encoded = FoundingRecordCodec.encode(foundation(1024, 1, one));
+        BootstrapConfig.Founder one = new BootstrapConfig.Founder(1, "a:1");
+        Bytes encoded = BootstrapConfigCodec.encode(majorityRecord(1024, 1, one));
 
-        assertThat(FoundingRecordCodec.clusterId(encoded))
+        assertThat(BootstrapConfigCodec.clusterId(encoded))
                 .isNotZero()
-                .isEqualTo(FoundingRecordCodec.clusterId(RoundTripTest.inTheMiddleOfAnArray(encoded)))
-                .isNotEqualTo(FoundingRecordCodec.clusterId(FoundingRecordCodec.encode(foundation(1023, 1, one))));
+                .isEqualTo(BootstrapConfigCodec.clusterId(RoundTripTest.inTheMiddleOfAnArray(encoded)))
+                .isNotEqualTo(
+                        BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(majorityRecord(1023, 1, one))));
     }
 
-    private static FoundingRecord foundation(int alpha, int phase1, FoundingRecord.Founder... founders) {
-        return new FoundingRecord(1, alpha, 1 << 20, 4 << 20, "majority", phase1, 1, List.of(founders));
+    private static BootstrapConfig majorityRecord(int alpha, int phase1, BootstrapConfig.Founder... founders) {
+        return new BootstrapConfig(1, alpha, 1 << 20, 4 << 20, "majority", phase1, 1, List.of(founders));
     }
 
-    private static FoundingRecord zones(int phase1, FoundingRecord.Founder... founders) {
-        return new FoundingRecord(1, 1024, 1 << 20, 4 << 20, FoundingRecord.ZONES, phase1, 1, List.of(founders));
+    private static BootstrapConfig zones(int phase1, BootstrapConfig.Founder... founders) {
+        return new BootstrapConfig(1, 1024, 1 << 20, 4 << 20, BootstrapConfig.ZONES, phase1, 1, List.of(founders));
     }
 
     @Test
@@ -173,7 +186,7 @@ class OtherCodecsTest {
     }
 
     private static Bytes frame(ClientHead.Builder head) {
-        return Format.behindItsLength(Bytes.wrap(head.build().toByteArray()));
+        return Format.lengthPrefixed(Bytes.wrap(head.build().toByteArray()));
     }
 
     private static void refused(ThrowingCallable decode, String why) {

@@ -3,6 +3,11 @@ package dev.multipaxos.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+import dev.multipaxos.wire.peer.PeerCodec;
 import dev.multipaxos.wire.proto.HandshakeProto.Greeting;
 import dev.multipaxos.wire.proto.HandshakeProto.MemberGreeting;
 import java.util.List;
@@ -37,11 +42,11 @@ class PeerTextTest {
     void the_reasons_in_messages_of_members_are_decoded_as_one_line() throws WireException {
         Format format = Format.named("Prepare");
         Envelope envelope = ((Format.Framed) format.sample().apply(new Samples(1))).envelope();
-        for (Edge edge : List.of(
-                new Edge.DiskFull(FORGED),
-                new Edge.HandOverRefused(1, FORGED),
-                new Edge.CommandRefused(1, 1, 1, FORGED))) {
-            Bytes frame = Format.joined(PeerCodec.head(envelope, edge), PeerCodec.body(edge));
+        for (ControlMessage controlMessage : List.of(
+                new ControlMessage.DiskFull(FORGED),
+                new ControlMessage.HandOverRefused(1, FORGED),
+                new ControlMessage.CommandRefused(1, 1, 1, FORGED))) {
+            Bytes frame = Format.joined(PeerCodec.head(envelope, controlMessage), PeerCodec.body(controlMessage));
             assertThat(format.decode().decode(frame).toString()).contains(SAFE);
         }
     }

@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.stored.RuntimeRecord;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -23,15 +28,15 @@ class RoundTripTest {
     @MethodSource("formats")
     void decoding_returns_the_encoded_object(Format format) throws WireException {
         for (long seed = 1; seed <= 2_000; seed++) {
-            Object said = format.sample().apply(new Samples(seed));
-            Bytes encoded = format.encode().apply(said);
+            Object original = format.sample().apply(new Samples(seed));
+            Bytes encoded = format.encode().apply(original);
 
             assertThat(format.decode().decode(encoded))
                     .as("%s, seed %d", format.name(), seed)
-                    .isEqualTo(said);
+                    .isEqualTo(original);
             assertThat(format.decode().decode(inTheMiddleOfAnArray(encoded)))
                     .as("%s in the middle of an array, seed %d", format.name(), seed)
-                    .isEqualTo(said);
+                    .isEqualTo(original);
         }
     }
 
@@ -40,14 +45,15 @@ class RoundTripTest {
         Set<Class<?>> sampled = new HashSet<>();
         Samples samples = new Samples(1);
         for (Format format : Format.all()) {
-            Object said = format.sample().apply(samples);
-            sampled.add(said instanceof Format.Framed framed ? framed.said().getClass() : said.getClass());
+            Object original = format.sample().apply(samples);
+            sampled.add(
+                    original instanceof Format.Framed framed ? framed.content().getClass() : original.getClass());
         }
 
         assertThat(sampled)
                 .containsAll(Stream.of(
                                 Message.class,
-                                Edge.class,
+                                ControlMessage.class,
                                 Record.class,
                                 RuntimeRecord.class,
                                 Hello.class,

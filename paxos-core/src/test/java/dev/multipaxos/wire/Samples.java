@@ -10,7 +10,18 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
-import dev.multipaxos.wire.ReadTerms.Guarantee;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ReadTerms;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
+import dev.multipaxos.wire.stored.Contacts;
+import dev.multipaxos.wire.stored.LeaseLimit;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RestartPoint;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -102,8 +113,8 @@ final class Samples {
         return new Contacts(contacts());
     }
 
-    private Wish wish() {
-        return new Wish(
+    private ChangeRequest changeRequest() {
+        return new ChangeRequest(
                 random.nextLong(),
                 number(),
                 Set.of(id()),
@@ -114,8 +125,8 @@ final class Samples {
                 random.nextBoolean() ? null : random.nextBoolean());
     }
 
-    private WishProgress progress() {
-        return new WishProgress(
+    private ChangeStatus progress() {
+        return new ChangeStatus(
                 random.nextLong(),
                 idOrZero(),
                 number(),
@@ -126,16 +137,16 @@ final class Samples {
                 random.nextBoolean());
     }
 
-    Edge.Addresses addresses() {
-        return new Edge.Addresses(contacts());
+    ControlMessage.Addresses addresses() {
+        return new ControlMessage.Addresses(contacts());
     }
 
-    Edge.ChangeMembers changeMembers() {
-        return new Edge.ChangeMembers(wish());
+    ControlMessage.ChangeMembers changeMembers() {
+        return new ControlMessage.ChangeMembers(changeRequest());
     }
 
-    Edge.ChangeProgress changeProgress() {
-        return new Edge.ChangeProgress(progress());
+    ControlMessage.ChangeProgress changeProgress() {
+        return new ControlMessage.ChangeProgress(progress());
     }
 
     ClientMessage.Describe describe() {
@@ -148,7 +159,7 @@ final class Samples {
     }
 
     ClientMessage.ChangeMembers clientChange() {
-        return new ClientMessage.ChangeMembers(wish());
+        return new ClientMessage.ChangeMembers(changeRequest());
     }
 
     ClientMessage.ChangeProgress clientProgress() {
@@ -262,40 +273,40 @@ final class Samples {
         return new Message.CatchUpReply(1 + number() / 2, values, number(), random.nextBoolean());
     }
 
-    Edge.Forward forward() {
-        return new Edge.Forward(anyLong(), commands());
+    ControlMessage.Forward forward() {
+        return new ControlMessage.Forward(anyLong(), commands());
     }
 
-    Edge.ForwardRefused forwardRefused() {
-        return new Edge.ForwardRefused(anyLong(), random.nextBoolean(), idOrZero());
+    ControlMessage.ForwardRefused forwardRefused() {
+        return new ControlMessage.ForwardRefused(anyLong(), random.nextBoolean(), idOrZero());
     }
 
-    Edge.CommandRefused commandRefused() {
-        return new Edge.CommandRefused(anyLong(), anyLong(), 1 + number() / 2, "why " + anyLong());
+    ControlMessage.CommandRefused commandRefused() {
+        return new ControlMessage.CommandRefused(anyLong(), anyLong(), 1 + number() / 2, "why " + anyLong());
     }
 
-    Edge.ReadIndex readIndex() {
-        return new Edge.ReadIndex(anyLong());
+    ControlMessage.ReadIndex readIndex() {
+        return new ControlMessage.ReadIndex(anyLong());
     }
 
-    Edge.ReadIndexReply readIndexReply() {
-        return new Edge.ReadIndexReply(anyLong(), random.nextBoolean(), number(), idOrZero());
+    ControlMessage.ReadIndexReply readIndexReply() {
+        return new ControlMessage.ReadIndexReply(anyLong(), random.nextBoolean(), number(), idOrZero());
     }
 
-    Edge.HandOver handOver() {
-        return new Edge.HandOver(idOrZero());
+    ControlMessage.HandOver handOver() {
+        return new ControlMessage.HandOver(idOrZero());
     }
 
-    Edge.HandOverRefused handOverRefused() {
-        return new Edge.HandOverRefused(idOrZero(), "why " + anyLong());
+    ControlMessage.HandOverRefused handOverRefused() {
+        return new ControlMessage.HandOverRefused(idOrZero(), "why " + anyLong());
     }
 
-    Edge.DiskFull diskFull() {
-        return new Edge.DiskFull(random.nextBoolean() ? "" : "why " + anyLong());
+    ControlMessage.DiskFull diskFull() {
+        return new ControlMessage.DiskFull(random.nextBoolean() ? "" : "why " + anyLong());
     }
 
-    Edge.CopyDigest copyDigest() {
-        return new Edge.CopyDigest(
+    ControlMessage.CopyDigest copyDigest() {
+        return new ControlMessage.CopyDigest(
                 slot(),
                 random.nextLong(),
                 number(),
@@ -304,32 +315,32 @@ final class Samples {
                 random.nextBoolean() ? OptionalLong.empty() : OptionalLong.of(anyLong()));
     }
 
-    private Edge.SnapshotId snapshotId() {
-        return new Edge.SnapshotId(slot(), number(), random.nextInt());
+    private ControlMessage.SnapshotId snapshotId() {
+        return new ControlMessage.SnapshotId(slot(), number(), random.nextInt());
     }
 
-    Edge.SnapshotOffer snapshotOffer() {
-        return new Edge.SnapshotOffer(snapshotId());
+    ControlMessage.SnapshotOffer snapshotOffer() {
+        return new ControlMessage.SnapshotOffer(snapshotId());
     }
 
-    Edge.SnapshotRequest snapshotRequest() {
-        Edge.SnapshotId id = snapshotId();
-        return new Edge.SnapshotRequest(id, random.nextBoolean() ? id.bytes() : id.bytes() / 3, idOrZero());
+    ControlMessage.SnapshotRequest snapshotRequest() {
+        ControlMessage.SnapshotId id = snapshotId();
+        return new ControlMessage.SnapshotRequest(id, random.nextBoolean() ? id.bytes() : id.bytes() / 3, idOrZero());
     }
 
-    Edge.SnapshotChunk snapshotChunk() {
+    ControlMessage.SnapshotChunk snapshotChunk() {
         Bytes part = bytes();
         long offset = number() / 2;
-        Edge.SnapshotId id = new Edge.SnapshotId(slot(), offset + part.length(), random.nextInt());
-        return new Edge.SnapshotChunk(id, offset, part);
+        ControlMessage.SnapshotId id = new ControlMessage.SnapshotId(slot(), offset + part.length(), random.nextInt());
+        return new ControlMessage.SnapshotChunk(id, offset, part);
     }
 
-    Edge.SnapshotWanted snapshotWanted() {
-        return new Edge.SnapshotWanted(slot());
+    ControlMessage.SnapshotWanted snapshotWanted() {
+        return new ControlMessage.SnapshotWanted(slot());
     }
 
-    Edge.SnapshotGone snapshotGone() {
-        return new Edge.SnapshotGone(snapshotId());
+    ControlMessage.SnapshotGone snapshotGone() {
+        return new ControlMessage.SnapshotGone(snapshotId());
     }
 
     Record.Promised promised() {
@@ -352,8 +363,8 @@ final class Samples {
         return new Record.Installed(slot());
     }
 
-    Pinned pinned() {
-        return new Pinned(
+    PeerStorageRecord peerStorageRecord() {
+        return new PeerStorageRecord(
                 id(),
                 random.nextLong() | 1,
                 number(),
@@ -367,16 +378,16 @@ final class Samples {
         return new LeaseLimit(number());
     }
 
-    Confirmed confirmed() {
-        return new Confirmed(random.nextLong() | 1);
+    BootstrapConfirmedRecord bootstrapConfirmedRecord() {
+        return new BootstrapConfirmedRecord(random.nextLong() | 1);
     }
 
-    Edge.PinRequest pinRequest() {
-        return new Edge.PinRequest();
+    ControlMessage.PinRequest pinRequest() {
+        return new ControlMessage.PinRequest();
     }
 
-    Edge.PinReply pinReply() {
-        return new Edge.PinReply(anyLong());
+    ControlMessage.PinReply pinReply() {
+        return new ControlMessage.PinReply(anyLong());
     }
 
     Hello.Member member() {
@@ -389,7 +400,7 @@ final class Samples {
                 random.nextLong(),
                 number(),
                 number(),
-                FoundingRecordCodec.encode(foundingRecord()),
+                BootstrapConfigCodec.encode(bootstrapConfig()),
                 anyLong(),
                 levels(),
                 random.nextBoolean() ? "" : text(),
@@ -409,8 +420,8 @@ final class Samples {
         return new Requirement(levels(), text(), random.nextBoolean());
     }
 
-    Levels levels() {
-        return random.nextBoolean() ? Levels.NONE : new Levels(id(), idOrZero(), idOrZero(), idOrZero());
+    FeatureLevels levels() {
+        return random.nextBoolean() ? FeatureLevels.NONE : new FeatureLevels(id(), idOrZero(), idOrZero(), idOrZero());
     }
 
     Hello.Client client() {
@@ -424,29 +435,29 @@ final class Samples {
         return new Hello.Refusal(id(), text() + " ≠ α", exclusion);
     }
 
-    FoundingRecord foundingRecord() {
-        List<FoundingRecord.Founder> members = new ArrayList<>();
+    BootstrapConfig bootstrapConfig() {
+        List<BootstrapConfig.Founder> members = new ArrayList<>();
         boolean zones = random.nextInt(3) == 0;
         int node = 0;
         for (int i = random.nextInt(5); i >= 0; i--) {
             node += 1 + random.nextInt(200);
-            members.add(new FoundingRecord.Founder(node, text(), zones ? zone() : ""));
+            members.add(new BootstrapConfig.Founder(node, text(), zones ? zone() : ""));
         }
         int voters = zones
                 ? (int) members.stream()
-                        .map(FoundingRecord.Founder::zone)
+                        .map(BootstrapConfig.Founder::zone)
                         .distinct()
                         .count()
                 : members.size();
         int phase1 = 1 + random.nextInt(voters);
         int phase2 = 1 + random.nextInt(voters);
-        return new FoundingRecord(
-                id(), id(), id(), id(), zones ? FoundingRecord.ZONES : text(), phase1, phase2, members);
+        return new BootstrapConfig(
+                id(), id(), id(), id(), zones ? BootstrapConfig.ZONES : text(), phase1, phase2, members);
     }
 
-    FoundingRecord restoredRecord() {
-        return foundingRecord()
-                .withOrigin(new FoundingRecord.Origin(anyLong(), anyLong(), number(), id(), random.nextBoolean()));
+    BootstrapConfig restoredRecord() {
+        return bootstrapConfig()
+                .withOrigin(new BootstrapConfig.Origin(anyLong(), anyLong(), number(), id(), random.nextBoolean()));
     }
 
     SnapshotPart.Header snapshotHeader() {
@@ -461,7 +472,7 @@ final class Samples {
     }
 
     SnapshotPart.Configuration snapshotConfiguration() {
-        return new SnapshotPart.Configuration(slot(), foundingRecord());
+        return new SnapshotPart.Configuration(slot(), bootstrapConfig());
     }
 
     SnapshotPart.Session snapshotSession() {

@@ -9,6 +9,8 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
 import dev.multipaxos.wire.proto.CommonProto;
 import dev.multipaxos.wire.proto.CommonProto.ValueHead;
@@ -42,7 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests that the hand-written codecs conform to the schema: the generated classes read their output and produce input
  * that they can read.
  */
-class SchemaTest {
+public class SchemaTest {
     private static final Envelope ENVELOPE = new Envelope(-3, 1, 2, 3, 0x1122334455667788L, 4, 1L << 40);
     private static final Ballot BALLOT = new Ballot(1L << 50, 300);
     private static final Bytes COMMANDS = Bytes.utf8("commands");
@@ -197,7 +199,7 @@ class SchemaTest {
                 .isEqualTo(new Format.Framed(ENVELOPE, new dev.multipaxos.core.Message.Heartbeat(BALLOT, 0, 0, 0)));
     }
 
-    static PeerHead.Builder envelope() {
+    public static PeerHead.Builder envelope() {
         return PeerHead.newBuilder()
                 .setCluster(ENVELOPE.cluster())
                 .setGroup(ENVELOPE.group())
@@ -215,11 +217,11 @@ class SchemaTest {
                 .build();
     }
 
-    static Bytes frame(PeerHead.Builder head, Bytes body) {
+    public static Bytes frame(PeerHead.Builder head, Bytes body) {
         return frame(Bytes.wrap(head.build().toByteArray()), body);
     }
 
-    static Bytes frame(Bytes head, Bytes body) {
-        return Format.joined(Format.behindItsLength(head), body);
+    public static Bytes frame(Bytes head, Bytes body) {
+        return Format.joined(Format.lengthPrefixed(head), body);
     }
 }

@@ -35,7 +35,7 @@ final class CallRates {
         return rates;
     }
 
-    void forget() {
+    void reset() {
         before = Map.of();
     }
 }

@@ -26,12 +26,12 @@ public final class LivePage implements AutoCloseable {
     private final String page;
 
     private LivePage(@Nullable PaxosNode<?, ?> node, String address, String[] others) {
-        Place place = Place.of(address);
-        this.others = new OtherPages(Stream.of(others).map(Place::of).toList());
+        PageAddress pageAddress = PageAddress.of(address);
+        this.others = new OtherPages(Stream.of(others).map(PageAddress::of).toList());
         this.page = PageServer.resource("live.html");
         this.member = node == null ? null : new MemberView(node);
         try {
-            this.server = PageServer.at(place, this::find);
+            this.server = PageServer.at(pageAddress, this::find);
         } catch (UncheckedIOException e) {
             if (member != null) {
                 member.close();
@@ -77,7 +77,7 @@ public final class LivePage implements AutoCloseable {
         return switch (path) {
             case "/" -> new PageServer.Reply(200, "text/html", page);
             // The pages of other members poll this path.
-            case "/member" -> member == null ? null : json(Json.of(member.look()));
+            case "/member" -> member == null ? null : json(Json.of(member.report()));
             case "/cluster" -> json(cluster());
             default -> null;
         };
@@ -85,11 +85,13 @@ public final class LivePage implements AutoCloseable {
 
     /** Embeds each member's report as a separate string, so that a malformed one does not affect the others. */
     private String cluster() {
-        OtherPages.Asked asked = others.ask(); // The requests run while this node's state is read.
-        List<OtherPages.Said> own =
-                member == null ? List.of() : List.of(new OtherPages.Said("", Json.of(member.look()), ""));
-        return Json.of(Stream.concat(own.stream(), asked.answers().stream())
-                .map(OtherPages.Said::fields)
+        OtherPages.PendingPageResponses pendingPageResponses =
+                others.fetch(); // The requests run while this node's state is read.
+        List<OtherPages.MemberPageResponse> own = member == null
+                ? List.of()
+                : List.of(new OtherPages.MemberPageResponse("", Json.of(member.report()), ""));
+        return Json.of(Stream.concat(own.stream(), pendingPageResponses.awaitResponses().stream())
+                .map(OtherPages.MemberPageResponse::fields)
                 .toList());
     }
 

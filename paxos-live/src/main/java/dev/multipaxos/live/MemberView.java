@@ -14,7 +14,7 @@ import java.util.concurrent.TimeoutException;
 /** Reports the state of one node as maps and lists. Thread-safe. */
 final class MemberView implements AutoCloseable {
     private static final int SLOTS = 64;
-    private static final long PATIENCE_MILLIS = 500;
+    private static final long TIMEOUT_MILLIS = 500;
 
     private final PaxosNode<?, ?> node;
     private final Events events;
@@ -26,7 +26,7 @@ final class MemberView implements AutoCloseable {
         events.leaderChanged(node.status().leader());
     }
 
-    Map<String, Object> look() {
+    Map<String, Object> report() {
         List<Map<String, Object>> slots = slots(); // Read first, so that the status is at least as recent.
         NodeStatus status = node.status();
         Map<String, Object> fields = new LinkedHashMap<>();
@@ -54,7 +54,7 @@ final class MemberView implements AutoCloseable {
     /** Returns the last slots, or none if the node has stopped or does not respond in time. */
     private List<Map<String, Object>> slots() {
         try {
-            return node.lastSlots(SLOTS).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).stream()
+            return node.lastSlots(SLOTS).get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).stream()
                     .map(MemberView::fields)
                     .toList();
         } catch (ExecutionException | TimeoutException e) {

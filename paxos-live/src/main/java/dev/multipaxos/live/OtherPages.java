@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Fetches the status reports of other members from their live pages. */
 final class OtherPages {
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /**
      * The result of a request to one page.
@@ -24,57 +24,58 @@ final class OtherPages {
      * @param said the member's report as JSON; empty if the request failed
      * @param problem the reason why the request failed
      */
-    record Said(String page, String said, String problem) {
+    record MemberPageResponse(String page, String said, String problem) {
         Map<String, Object> fields() {
             return Map.of("page", page, "said", said, "problem", problem);
         }
     }
 
     /** The concurrent requests to all pages. */
-    record Asked(List<CompletableFuture<Said>> all) {
+    record PendingPageResponses(List<CompletableFuture<MemberPageResponse>> all) {
         /** {@return the results of the requests} The method waits for at most one second. */
-        List<Said> answers() {
+        List<MemberPageResponse> awaitResponses() {
             return all.stream().map(CompletableFuture::join).toList();
         }
     }
 
-    private final List<Place> pages;
+    private final List<PageAddress> pages;
     // the latest lookup per page
-    private final Map<Place, CompletableFuture<Place>> lookups = new ConcurrentHashMap<>();
+    private final Map<PageAddress, CompletableFuture<PageAddress>> lookups = new ConcurrentHashMap<>();
     private final HttpClient client = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(PATIENCE)
+            .connectTimeout(TIMEOUT)
             .build(); // The client's threads are daemons, and end once the client is no longer referenced.
 
-    OtherPages(List<Place> pages) {
+    OtherPages(List<PageAddress> pages) {
         this.pages = pages;
     }
 
-    Asked ask() {
-        return new Asked(pages.stream().map(this::ask).toList());
+    PendingPageResponses fetch() {
+        return new PendingPageResponses(pages.stream().map(this::fetch).toList());
     }
 
-    private CompletableFuture<Said> ask(Place page) {
+    private CompletableFuture<MemberPageResponse> fetch(PageAddress page) {
         return locate(page)
-                .thenApply(place -> HttpRequest.newBuilder(place.uri("/member"))
-                        .timeout(PATIENCE)
+                .thenApply(pageAddress -> HttpRequest.newBuilder(pageAddress.uri("/member"))
+                        .timeout(TIMEOUT)
                         .build())
                 .thenCompose(request -> client.sendAsync(request, HttpResponse.BodyHandlers.ofString()))
                 .thenApply(reply -> reply.statusCode() == 200
-                        ? new Said(page.toString(), reply.body(), "")
-                        : new Said(page.toString(), "", "the page responded with status " + reply.statusCode()))
+                        ? new MemberPageResponse(page.toString(), reply.body(), "")
+                        : new MemberPageResponse(
+                                page.toString(), "", "the page responded with status " + reply.statusCode()))
                 .completeOnTimeout(
-                        new Said(page.toString(), "", "no response within a second"),
-                        PATIENCE.toMillis(),
+                        new MemberPageResponse(page.toString(), "", "no response within a second"),
+                        TIMEOUT.toMillis(),
                         TimeUnit.MILLISECONDS)
-                .exceptionally(failure -> new Said(page.toString(), "", "the page is unreachable"));
+                .exceptionally(failure -> new MemberPageResponse(page.toString(), "", "the page is unreachable"));
     }
 
     /**
      * Resolves a host name that the HTTP client rejects to its current IP address. A slow lookup does not delay the
      * requests to other pages.
      */
-    private CompletableFuture<Place> locate(Place page) {
+    private CompletableFuture<PageAddress> locate(PageAddress page) {
         if (page.fitsUri()) {
             return CompletableFuture.completedFuture(page);
         }
@@ -85,7 +86,7 @@ final class OtherPages {
                         : CompletableFuture.supplyAsync(() -> lookUp(page), OtherPages::runOnNewThread));
     }
 
-    private static Place lookUp(Place page) {
+    private static PageAddress lookUp(PageAddress page) {
         InetSocketAddress address = page.resolve();
         if (address.isUnresolved()) {
             throw new UncheckedIOException(new UnknownHostException(page.host()));

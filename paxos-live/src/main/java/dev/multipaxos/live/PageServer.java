@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class PageServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PageServer.class);
     private static final int CONNECTIONS_MAX = 32;
-    private static final int SILENCE_MILLIS_MAX = 10_000;
+    private static final int READ_TIMEOUT_MILLIS = 10_000;
     private static final long PAUSE_NANOS = 100_000_000;
     private static final int HEAD_BYTES_MAX = 16 << 10;
 
@@ -47,37 +47,37 @@ final class PageServer implements AutoCloseable {
     private final Deque<Socket> connections = new ArrayDeque<>(); // oldest first; guarded by itself
     private boolean closed; // guarded by connections
 
-    private PageServer(Place place, Function<String, @Nullable Reply> pages) throws IOException {
-        this.host = place.host();
-        this.anyHost = !place.isLoopback();
+    private PageServer(PageAddress pageAddress, Function<String, @Nullable Reply> pages) throws IOException {
+        this.host = pageAddress.host();
+        this.anyHost = !pageAddress.isLoopback();
         this.pages = pages;
         this.listening = new ServerSocket();
         try {
-            InetSocketAddress address = place.resolve();
+            InetSocketAddress address = pageAddress.resolve();
             if (address.isUnresolved()) {
-                throw new IOException("the host name " + place.host() + " cannot be resolved");
+                throw new IOException("the host name " + pageAddress.host() + " cannot be resolved");
             }
             listening.bind(address);
         } catch (IOException e) {
             listening.close();
             throw e;
         }
-        begin("paxos-live-" + port(), this::accept);
+        startThread("paxos-live-" + port(), this::accept);
     }
 
     /**
      * Starts a server.
      *
-     * @param place the listen address
+     * @param pageAddress the listen address
      * @param pages returns the response for a path, or null if the path does not exist
      * @throws UncheckedIOException if the server cannot listen on the address
      */
-    static PageServer at(Place place, Function<String, @Nullable Reply> pages) {
+    static PageServer at(PageAddress pageAddress, Function<String, @Nullable Reply> pages) {
         try {
-            return new PageServer(place, pages);
+            return new PageServer(pageAddress, pages);
         } catch (IOException e) {
             throw new UncheckedIOException(
-                    "the live page cannot listen on " + place + ": " + e.getMessage()
+                    "the live page cannot listen on " + pageAddress + ": " + e.getMessage()
                             + "; use another port, or 0 for any free port",
                     e);
         }
@@ -93,7 +93,7 @@ final class PageServer implements AutoCloseable {
     }
 
     URI address() {
-        Place named = new Place(host, port());
+        PageAddress named = new PageAddress(host, port());
         return (named.fitsUri() ? named : named.at(listening.getInetAddress())).uri("/");
     }
 
@@ -101,7 +101,7 @@ final class PageServer implements AutoCloseable {
         return listening.getLocalPort();
     }
 
-    private static void begin(String name, Runnable work) {
+    private static void startThread(String name, Runnable work) {
         Thread thread = new Thread(work, name);
         thread.setDaemon(true);
         thread.start();
@@ -112,7 +112,7 @@ final class PageServer implements AutoCloseable {
             try {
                 Socket connection = listening.accept();
                 admit(connection);
-                begin("paxos-live-" + port() + "-answer", () -> serve(connection));
+                startThread("paxos-live-" + port() + "-answer", () -> serve(connection));
             } catch (IOException e) {
                 if (!listening.isClosed()) {
                     LOG.debug("failed to accept a browser connection", e);
@@ -141,7 +141,7 @@ final class PageServer implements AutoCloseable {
 
     private void serve(Socket connection) {
         try (connection) {
-            connection.setSoTimeout(SILENCE_MILLIS_MAX);
+            connection.setSoTimeout(READ_TIMEOUT_MILLIS);
             String head = head(connection.getInputStream());
             if (!head.isEmpty()) { // The head is empty if the browser closed the connection without a complete request.
                 send(connection.getOutputStream(), reply(head));
@@ -178,7 +178,7 @@ final class PageServer implements AutoCloseable {
         if (request.length != 3 || !request[2].startsWith("HTTP/1.")) {
             return Reply.text(400, "This is not a valid HTTP request.");
         }
-        if (!anyHost && !isOwn(lines)) {
+        if (!anyHost && !hasLocalHostHeader(lines)) {
             return Reply.text(
                     403,
                     "This page only serves requests from its own machine that address it as localhost or"
@@ -201,7 +201,7 @@ final class PageServer implements AutoCloseable {
      * Returns whether the Host header names this machine. This prevents DNS rebinding: a foreign site whose name
      * resolves to this machine could otherwise read the page, because the browser would treat both as the same origin.
      */
-    private static boolean isOwn(List<String> lines) {
+    private static boolean hasLocalHostHeader(List<String> lines) {
         List<String> hosts = new ArrayList<>();
         for (String line : lines) {
             if (line.toLowerCase(Locale.ROOT).startsWith("host:")) {
@@ -209,7 +209,8 @@ final class PageServer implements AutoCloseable {
             }
         }
         return hosts.size() == 1
-                && Place.isLoopback(hosts.get(0).replaceFirst(":[0-9]*$", "").replaceAll("^\\[|]$", ""));
+                && PageAddress.isLoopback(
+                        hosts.get(0).replaceFirst(":[0-9]*$", "").replaceAll("^\\[|]$", ""));
     }
 
     private static void send(OutputStream out, Reply reply) throws IOException {

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RangesPage implements AutoCloseable {
     private final String page = PageServer.resource("ranges.html");
-    private final RangeSurvey survey;
+    private final RangeStatusCache survey;
     private final PageServer server;
 
     RangesPage(Supplier<List<RangeStatus>> status, String address) {
-        this.survey = new RangeSurvey(status, System::nanoTime);
-        this.server = PageServer.at(Place.of(address), this::find);
+        this.survey = new RangeStatusCache(status, System::nanoTime);
+        this.server = PageServer.at(PageAddress.of(address), this::find);
     }
 
     /**
@@ -52,7 +52,7 @@ public final class RangesPage implements AutoCloseable {
     private PageServer.@Nullable Reply find(String path) {
         return switch (path) {
             case "/" -> new PageServer.Reply(200, "text/html", page);
-            case "/ranges" -> new PageServer.Reply(200, "application/json", Json.of(survey.look()));
+            case "/ranges" -> new PageServer.Reply(200, "application/json", Json.of(survey.poll()));
             default -> null;
         };
     }

@@ -32,7 +32,7 @@ final class Browser implements AutoCloseable {
     private final Process process;
     private final BlockingQueue<String> messages = new LinkedBlockingQueue<>();
     private final WebSocket socket;
-    private int asked;
+    private int lastRequestId;
 
     /** {@return the executable that the system property {@code chromium} names, or else the first on the PATH} */
     static Optional<Path> program() {
@@ -66,16 +66,16 @@ final class Browser implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(profile.resolve("browser.log").toFile())
                 .start();
-        Path said = profile.resolve("DevToolsActivePort");
-        Trio.await(() -> !process.isAlive() || lines(said).size() == 2);
+        Path portFile = profile.resolve("DevToolsActivePort");
+        Trio.await(() -> !process.isAlive() || lines(portFile).size() == 2);
         if (!process.isAlive()) {
             throw new IOException(program + " exited: " + Files.readString(profile.resolve("browser.log")));
         }
         socket = HttpClient.newHttpClient()
                 .newWebSocketBuilder()
                 .buildAsync(
-                        URI.create("ws://127.0.0.1:" + lines(said).get(0)
-                                + lines(said).get(1)),
+                        URI.create("ws://127.0.0.1:" + lines(portFile).get(0)
+                                + lines(portFile).get(1)),
                         new Listener())
                 .join();
     }
@@ -104,7 +104,7 @@ final class Browser implements AutoCloseable {
     }
 
     private JsonNode ask(String session, String method, Map<String, ?> parameters) {
-        int id = ++asked;
+        int id = ++lastRequestId;
         try {
             Map<String, Object> call = new HashMap<>(Map.of("id", id, "method", method, "params", parameters));
             if (!session.isEmpty()) {

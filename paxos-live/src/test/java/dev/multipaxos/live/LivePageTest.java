@@ -34,7 +34,7 @@ class LivePageTest {
     }
 
     /** {@return the response of a closed page} It is empty whether the page refuses or closes the connection. */
-    private static String lateAnswer(URI page) {
+    private static String responseAfterClose(URI page) {
         try {
             return ask(page, "GET /", "localhost");
         } catch (UncheckedIOException refused) {
@@ -188,7 +188,7 @@ class LivePageTest {
             }
             assertThat(ask(page.address(), "GET /", "localhost")).startsWith("HTTP/1.1 200 ");
             page.close();
-            assertThat(lateAnswer(page.address())).isEmpty();
+            assertThat(responseAfterClose(page.address())).isEmpty();
         } finally {
             page.close();
             for (Socket socket : silent) {

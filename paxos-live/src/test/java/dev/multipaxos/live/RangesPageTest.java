@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 class RangesPageTest {
     private static final String MARKUP = "t/\"'></td></script><img src=x onerror=\"document.title='run'\">&amp;";
 
-    private static String said(RangesPage page) {
+    private static String rangesJson(RangesPage page) {
         try (InputStream in = page.address().resolve("ranges").toURL().openStream()) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
@@ -81,10 +81,11 @@ class RangesPageTest {
             try (RangesPage page = RangesPage.of(client, "0")) {
                 try (client) {
                     client.split(client.table("t", Codec.utf8(), Codec.utf8()), "<b>");
-                    Trio.await(() -> said(page).contains("\"start\":\"t/\\u003cb>\",\"pinned\":true,\"answers\":true"));
-                    assertThat(said(page)).contains("\"hosts\":[1],\"leader\":1");
+                    Trio.await(() ->
+                            rangesJson(page).contains("\"start\":\"t/\\u003cb>\",\"pinned\":true,\"answers\":true"));
+                    assertThat(rangesJson(page)).contains("\"hosts\":[1],\"leader\":1");
                 }
-                Trio.await(() -> said(page).contains("closed"));
+                Trio.await(() -> rangesJson(page).contains("closed"));
             }
         }
     }

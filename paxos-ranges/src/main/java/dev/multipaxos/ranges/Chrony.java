@@ -89,17 +89,17 @@ final class Chrony implements IntervalClock {
     private final List<String> command;
     private final Supplier<Instant> wall;
     private final LongSupplier monotonic;
-    private final AtomicBoolean isAsking = new AtomicBoolean();
+    private final AtomicBoolean isQuerying = new AtomicBoolean();
     private volatile Report report;
-    private volatile long askedNanos;
-    private volatile String trouble = ""; // empty if the last query succeeded
+    private volatile long queriedNanos;
+    private volatile String lastError = ""; // empty if the last query succeeded
 
     Chrony(List<String> command, Supplier<Instant> wall, LongSupplier monotonic) {
         this.command = command;
         this.wall = wall;
         this.monotonic = monotonic;
-        this.report = ask(null);
-        this.askedNanos = report.nanos();
+        this.report = query(null);
+        this.queriedNanos = report.nanos();
     }
 
     @Override
@@ -107,8 +107,8 @@ final class Chrony implements IntervalClock {
         Report last = report;
         long nanos = monotonic.getAsLong();
         Instant now = wall.get();
-        if (nanos - askedNanos >= RENEW_NANOS && isAsking.compareAndSet(false, true)) {
-            askedNanos = nanos;
+        if (nanos - queriedNanos >= RENEW_NANOS && isQuerying.compareAndSet(false, true)) {
+            queriedNanos = nanos;
             Thread thread = new Thread(this::renew, "paxos-ranges-chrony");
             thread.setDaemon(true);
             thread.start();
@@ -120,30 +120,30 @@ final class Chrony implements IntervalClock {
         Duration error = leap != null && leap.mayHaveBegun(now) ? leap.error(stepped) : stepped.abs();
         Duration bound = error.plusNanos(last.boundNanos() + passed / DRIFT);
         if (bound.compareTo(BOUND_MAX) > 0) {
-            throw new RangesException.WrongClock(
-                    "the clock may be off by " + bound.toMillis() + " ms, but the limit is " + BOUND_MAX.toMillis()
-                            + " ms: " + (trouble.isEmpty() ? "querying chrony again; see chronyc tracking" : trouble));
+            throw new RangesException.WrongClock("the clock may be off by " + bound.toMillis()
+                    + " ms, but the limit is " + BOUND_MAX.toMillis() + " ms: "
+                    + (lastError.isEmpty() ? "querying chrony again; see chronyc tracking" : lastError));
         }
         return new Interval(now.minus(bound), now.plus(bound));
     }
 
     private void renew() {
         try {
-            report = ask(report.leap());
-            trouble = "";
+            report = query(report.leap());
+            lastError = "";
         } catch (RangesException.WrongClock e) {
-            if (trouble.isEmpty()) {
+            if (lastError.isEmpty()) {
                 LOG.warn(
                         "cannot refresh the clock's error bound, so it grows and commits slow down: {}",
                         e.getMessage());
             }
-            trouble = String.valueOf(e.getMessage());
+            lastError = String.valueOf(e.getMessage());
         } finally {
-            isAsking.set(false);
+            isQuerying.set(false);
         }
     }
 
-    private Report ask(@Nullable Leap announced) {
+    private Report query(@Nullable Leap announced) {
         Instant before = wall.get();
         long nanos = monotonic.getAsLong();
         String line = run();

@@ -3,8 +3,8 @@ package dev.multipaxos.ranges;
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.ranges.upkeep.Maintenance;
 import dev.multipaxos.ranges.upkeep.Policy;
-import dev.multipaxos.ranges.upkeep.Upkeep;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.Tls;
@@ -186,8 +186,9 @@ public final class RangeServer implements AutoCloseable {
                 throw e;
             }
             Policy policy = new Policy(splitBytes, splitCallsPerSecond, splitAfter, mergeAfter);
-            Upkeep upkeep = new Upkeep(groups.caller(clock, HostGroups.DEADLINE), types.on(started), policy);
-            groups.repeat(upkeep::tick, Upkeep.TICK);
+            Maintenance maintenance =
+                    new Maintenance(groups.caller(clock, HostGroups.DEADLINE), types.on(started), policy);
+            groups.repeat(maintenance::tick, Maintenance.TICK);
             return new RangeServer(started, groups, types);
         }
 

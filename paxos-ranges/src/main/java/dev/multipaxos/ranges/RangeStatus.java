@@ -1,6 +1,6 @@
 package dev.multipaxos.ranges;
 
-import dev.multipaxos.ranges.client.Borders;
+import dev.multipaxos.ranges.client.RangeAdmin;
 import dev.multipaxos.ranges.proto.RangesProto.Route;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.wire.Span;
@@ -37,7 +37,7 @@ public record RangeStatus(
         int decided,
         boolean transferring) {
 
-    static RangeStatus of(Borders.Described described) {
+    static RangeStatus of(RangeAdmin.Described described) {
         Route route = described.route();
         Summary summary = Objects.requireNonNullElse(described.summary(), Summary.getDefaultInstance());
         return new RangeStatus(

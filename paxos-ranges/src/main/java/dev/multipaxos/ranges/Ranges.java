@@ -3,11 +3,11 @@ package dev.multipaxos.ranges;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.ranges.client.Borders;
 import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.ClientTransaction;
+import dev.multipaxos.ranges.client.RangeAdmin;
 import dev.multipaxos.ranges.client.RangeClient;
-import dev.multipaxos.ranges.client.Sight;
-import dev.multipaxos.ranges.client.Work;
+import dev.multipaxos.ranges.client.SnapshotRead;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.Tls;
 import java.time.Duration;
@@ -45,14 +45,14 @@ public final class Ranges implements AutoCloseable {
     private static final long CLOSE_MILLIS = 500;
 
     private final HostGroups groups;
-    private final Borders borders;
+    private final RangeAdmin rangeAdmin;
     private final ThreadLocal<Boolean> isInTransaction = ThreadLocal.withInitial(() -> false);
     final RangeClient client;
 
     private Ranges(HostGroups groups, Caller caller) {
         this.groups = groups;
         this.client = new RangeClient(caller);
-        this.borders = new Borders(caller);
+        this.rangeAdmin = new RangeAdmin(caller);
     }
 
     /**
@@ -118,7 +118,8 @@ public final class Ranges implements AutoCloseable {
         }
     }
 
-    private <T extends @Nullable Object> T attempt(Work steps, Function<? super Transaction, ? extends T> work) {
+    private <T extends @Nullable Object> T attempt(
+            ClientTransaction steps, Function<? super Transaction, ? extends T> work) {
         while (true) {
             T result;
             try {
@@ -127,7 +128,7 @@ public final class Ranges implements AutoCloseable {
                 throw e;
             } catch (Exception | AssertionError | StackOverflowError e) {
                 // Other JVM languages may also throw checked exceptions.
-                if (fitsTogether(steps, e)) {
+                if (readsWereConsistent(steps, e)) {
                     throw e;
                 }
                 continue;
@@ -138,7 +139,7 @@ public final class Ranges implements AutoCloseable {
         }
     }
 
-    private boolean fitsTogether(Work steps, Throwable thrown) {
+    private boolean readsWereConsistent(ClientTransaction steps, Throwable thrown) {
         steps.discardWrites();
         try {
             return await(steps::commit, false);
@@ -181,16 +182,16 @@ public final class Ranges implements AutoCloseable {
         return view(maxAge.isZero() ? client.view() : client.view(maxAge), work);
     }
 
-    private <T extends @Nullable Object> T view(Sight sight, Function<? super View, ? extends T> work) {
+    private <T extends @Nullable Object> T view(SnapshotRead snapshotRead, Function<? super View, ? extends T> work) {
         checkOutsideTransaction();
-        View view = new View(this, sight);
+        View view = new View(this, snapshotRead);
         T result;
         try {
             result = work.apply(view);
         } finally {
             view.end();
         }
-        await(sight::end, false);
+        await(snapshotRead::end, false);
         return result;
     }
 
@@ -199,7 +200,7 @@ public final class Ranges implements AutoCloseable {
      * does not respond.
      */
     public List<RangeStatus> status() {
-        return await(borders::describe, false).stream().map(RangeStatus::of).toList();
+        return await(rangeAdmin::describe, false).stream().map(RangeStatus::of).toList();
     }
 
     /**
@@ -214,7 +215,7 @@ public final class Ranges implements AutoCloseable {
      */
     public <K> void split(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);
-        await(() -> borders.split(border, BORDER_DEADLINE), true);
+        await(() -> rangeAdmin.split(border, BORDER_DEADLINE), true);
     }
 
     /**
@@ -229,7 +230,7 @@ public final class Ranges implements AutoCloseable {
      */
     public <K> void merge(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);
-        await(() -> borders.merge(border, BORDER_DEADLINE), true);
+        await(() -> rangeAdmin.merge(border, BORDER_DEADLINE), true);
     }
 
     /** Starts an asynchronous step and waits for it. Starts nothing if the thread is already interrupted. */

@@ -1,7 +1,7 @@
 package dev.multipaxos.ranges;
 
 import com.google.protobuf.ByteString;
-import dev.multipaxos.ranges.client.Work;
+import dev.multipaxos.ranges.client.ClientTransaction;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transaction extends View {
 
-    private final Work work;
+    private final ClientTransaction clientTransaction;
 
-    Transaction(Ranges ranges, Work work) {
-        super(ranges, work);
-        this.work = work;
+    Transaction(Ranges ranges, ClientTransaction clientTransaction) {
+        super(ranges, clientTransaction);
+        this.clientTransaction = clientTransaction;
     }
 
     <T extends @Nullable Object> T run(Function<? super Transaction, ? extends T> function) {
@@ -31,7 +31,8 @@ public final class Transaction extends View {
     public <K, V> Optional<V> get(Table<K, V> table, K key) {
         checkUsable();
         ByteString bytes = table.of(ranges).key(key);
-        return ranges.await(() -> work.get(bytes, table.cache), false).map(value -> table.decodeValue(bytes, value));
+        return ranges.await(() -> clientTransaction.get(bytes, table.cache), false)
+                .map(value -> table.decodeValue(bytes, value));
     }
 
     /**
@@ -47,7 +48,7 @@ public final class Transaction extends View {
      */
     public <K, V> void put(Table<K, V> table, K key, V value) {
         checkUsable();
-        work.put(table.of(ranges).key(key), table.value(value), table.cache);
+        clientTransaction.put(table.of(ranges).key(key), table.value(value), table.cache);
     }
 
     /**
@@ -60,6 +61,6 @@ public final class Transaction extends View {
      */
     public <K> void delete(Table<K, ?> table, K key) {
         checkUsable();
-        work.put(table.of(ranges).key(key), null, table.cache);
+        clientTransaction.put(table.of(ranges).key(key), null, table.cache);
     }
 }

@@ -58,12 +58,12 @@ class ChronyTest {
         Chrony clock = chrony(REPORT);
         Files.writeString(directory.resolve("report"), "506 Cannot talk to daemon");
         nanos = Duration.ofHours(3).toNanos();
-        Servers.await("a refusal with its cause", () -> told(clock).contains("506 Cannot talk to daemon"));
+        Servers.await("a refusal with its cause", () -> failureMessage(clock).contains("506 Cannot talk to daemon"));
         Files.writeString(directory.resolve("report"), REPORT);
         Servers.await("the clock recovers", () -> {
             long later = nanos + 1_000_000_000;
             nanos = later;
-            return told(clock).isEmpty();
+            return failureMessage(clock).isEmpty();
         });
     }
 
@@ -95,7 +95,7 @@ class ChronyTest {
         Servers.await("the usual bound", () -> {
             long later = nanos + 1_000_000_000;
             nanos = later;
-            return told(clock).isEmpty() && bound(clock).toMillis() < 1_000;
+            return failureMessage(clock).isEmpty() && bound(clock).toMillis() < 1_000;
         });
     }
 
@@ -110,7 +110,7 @@ class ChronyTest {
         assertThat(bound(clock).toMillis()).isEqualTo(1_103);
     }
 
-    private static String told(Chrony clock) {
+    private static String failureMessage(Chrony clock) {
         try {
             clock.now();
             return "";

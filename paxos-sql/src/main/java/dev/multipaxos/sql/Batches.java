@@ -20,7 +20,8 @@ final class Batches {
 
     /** Runs a batch speculatively. Any failure is returned in the response. */
     static Answer rehearse(SqlStateMachine machine, Rehearse batch) {
-        Rehearsed<List<Result>> rehearsed = machine.rehearse(batch.getReadOnly(), sql -> run((Rehearsal) sql, batch));
+        Rehearsed<List<Result>> rehearsed =
+                machine.rehearse(batch.getReadOnly(), sql -> run((SpeculativeTransaction) sql, batch));
         Throwable thrown = rehearsed.thrown();
         if (thrown != null) {
             return Answer.newBuilder().setFailure(failure(thrown)).build();
@@ -36,7 +37,7 @@ final class Batches {
         return Answer.newBuilder().setRehearsed(answer).build();
     }
 
-    private static List<Result> run(Rehearsal sql, Rehearse batch) {
+    private static List<Result> run(SpeculativeTransaction sql, Rehearse batch) {
         List<Result> results = new ArrayList<>();
         long bytes = 0;
         for (Statement statement : batch.getStatementsList()) {

@@ -23,13 +23,13 @@ final class Certification {
 
     private final Statements statements;
     private final LastChanges lastChanges;
-    private final Moments moments;
+    private final CrashPoints crashPoints;
     private long reportedSchema;
 
-    Certification(Statements statements, LastChanges lastChanges, Moments moments) {
+    Certification(Statements statements, LastChanges lastChanges, CrashPoints crashPoints) {
         this.statements = statements;
         this.lastChanges = lastChanges;
-        this.moments = moments;
+        this.crashPoints = crashPoints;
     }
 
     /**
@@ -147,7 +147,7 @@ final class Certification {
         try {
             for (Step step : steps) {
                 write(schema.tables().get(step.getTable()), step);
-                moments.reached("a step is written");
+                crashPoints.reached("a step is written");
             }
         } catch (SQLException e) {
             Answer refusal = refused(e);

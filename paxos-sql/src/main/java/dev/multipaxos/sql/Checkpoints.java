@@ -24,7 +24,7 @@ final class Checkpoints {
     private static final int READERS_MILLIS = 20; // how long the writer waits for readers, most of which are short
 
     private final long intervalNanos;
-    private final Moments moments;
+    private final CrashPoints crashPoints;
     private final Readers readers;
     private final Thread thread = new Thread(this::run, "paxos-sql-checkpoint");
 
@@ -34,12 +34,12 @@ final class Checkpoints {
     private volatile boolean closed;
     private Path file; // Guarded by this. Checkpoints also hold the lock, so the file cannot change during one.
 
-    Checkpoints(Path file, long slot, long intervalNanos, Readers readers, Moments moments) {
+    Checkpoints(Path file, long slot, long intervalNanos, Readers readers, CrashPoints crashPoints) {
         this.intervalNanos = intervalNanos;
         this.file = file;
         this.committed = slot;
         this.readers = readers;
-        this.moments = moments;
+        this.crashPoints = crashPoints;
         thread.setDaemon(true);
         thread.start();
     }
@@ -81,7 +81,7 @@ final class Checkpoints {
         long slot = committed;
         try (Connection connection = Connections.writer(file)) {
             DatabaseFiles.forceLog(file);
-            moments.reached("the log is forced");
+            crashPoints.reached("the log is forced");
             durable = slot;
             try (Statement statement = connection.createStatement();
                     ResultSet rows = statement.executeQuery("PRAGMA wal_checkpoint(PASSIVE)")) {
@@ -89,7 +89,7 @@ final class Checkpoints {
                 long pages = rows.getLong(2);
                 isLong = pages > PAGES_MAX && pages - rows.getLong(3) < PAGES_LEFT;
             }
-            moments.reached("a checkpoint is done");
+            crashPoints.reached("a checkpoint is done");
         } catch (SQLException e) {
             LOG.warn("cannot checkpoint {}: {}", file, Connections.says(e));
         } catch (IOException e) {
@@ -104,7 +104,7 @@ final class Checkpoints {
     void begin(Connection writer) throws SQLException {
         isLong = false;
         Connections.run(writer, "PRAGMA busy_timeout=" + READERS_MILLIS);
-        moments.reached("the writer waits for readers");
+        crashPoints.reached("the writer waits for readers");
         Connections.run(writer, "PRAGMA wal_checkpoint(RESTART)");
         Connections.run(writer, "PRAGMA busy_timeout=" + Connections.BUSY_MILLIS);
     }

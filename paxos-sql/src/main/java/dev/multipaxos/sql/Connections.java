@@ -83,7 +83,7 @@ final class Connections {
     static List<SqlRow> query(Connection connection, String sql, List<Cell> arguments) throws SQLException {
         HeapBudget heap = new HeapBudget();
         heap.checkStatement(sql);
-        Permitted.inTransaction(sql);
+        StatementPolicy.inTransaction(sql);
         heap.limitValues(connection);
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             return Outcome.of(sql, statement, arguments, heap, heap::add)

@@ -23,12 +23,12 @@ final class DatabaseFiles {
     private static final String PREFIX = "db-";
 
     private final Path directory;
-    private final Moments moments;
+    private final CrashPoints crashPoints;
     private int number; // the number of the newest file
 
-    DatabaseFiles(Path directory, Moments moments) {
+    DatabaseFiles(Path directory, CrashPoints crashPoints) {
         this.directory = directory;
-        this.moments = moments;
+        this.crashPoints = crashPoints;
     }
 
     Path directory() {
@@ -87,13 +87,13 @@ final class DatabaseFiles {
     /** Durably makes a file the current database. The file must be complete and have no writer. */
     void become(Path file) throws IOException {
         force(file);
-        moments.reached("the new file is forced");
+        crashPoints.reached("the new file is forced");
         Path next = directory.resolve(CURRENT + ".next");
         Files.writeString(next, file.getFileName() + "\n");
         force(next);
-        moments.reached("the new name is forced");
+        crashPoints.reached("the new name is forced");
         Files.move(next, directory.resolve(CURRENT), StandardCopyOption.ATOMIC_MOVE);
-        moments.reached("the new file counts");
+        crashPoints.reached("the new file counts");
         forceDirectory(directory);
     }
 

@@ -50,7 +50,7 @@ final class MigrationTrial {
     }
 
     private void run(SqlText statement) throws SQLException {
-        Replicable.checkStatement(statement);
+        SchemaValidator.checkStatement(statement);
         List<Token> tokens = statement.tokens();
         if (statement.has("DROP", "TABLE")) {
             beforeDrop(tokens.get(tokens.size() - 1).text());

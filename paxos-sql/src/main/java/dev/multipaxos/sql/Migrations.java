@@ -79,7 +79,7 @@ final class Migrations {
             dropTriggers(schema);
             MigrationTrial.run(statements.connection(), wanted);
             Schema changed = Schema.read(statements.connection(), schema.number() + 1);
-            Replicable.check(statements.connection(), changed);
+            SchemaValidator.check(statements.connection(), changed);
             createTriggers(changed); // Every member must be able to create these.
             return Migrate.newBuilder()
                     .setId(id)
@@ -127,7 +127,7 @@ final class Migrations {
     private @Nullable String problem(Schema schema, Migrate migration, Instant logTime) throws SQLException {
         dropTriggers(schema);
         for (String sql : migration.getStatementsList()) {
-            if (!Permitted.isSchemaChange(sql)) {
+            if (!StatementPolicy.isSchemaChange(sql)) {
                 return "this changes no schema (" + SqlText.shown(sql) + ")";
             }
             String problem = apply(migration, sql, logTime);
@@ -211,7 +211,7 @@ final class Migrations {
     /** Drops the change-capture triggers, which would prevent a table from being renamed. */
     private void dropTriggers(Schema schema) throws SQLException {
         for (Table table : schema.tables()) {
-            for (Recorder.Change change : Recorder.Change.values()) {
+            for (ChangeCapture.Change change : ChangeCapture.Change.values()) {
                 Connections.run(statements.connection(), "DROP TRIGGER temp." + table.trigger(change));
             }
         }

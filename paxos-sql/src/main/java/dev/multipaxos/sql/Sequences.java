@@ -1,6 +1,6 @@
 package dev.multipaxos.sql;
 
-import dev.multipaxos.sql.Recorder.ChangedRow;
+import dev.multipaxos.sql.ChangeCapture.ChangedRow;
 import dev.multipaxos.sql.proto.SqlProto.Sequence;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;

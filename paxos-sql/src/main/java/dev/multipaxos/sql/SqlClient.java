@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class SqlClient implements AutoCloseable {
     private final PaxosClient<Request, Answer> client;
 
-    private final Attempts attempts = new Attempts();
+    private final TransactionRetry transactionRetry = new TransactionRetry();
 
     private SqlClient(PaxosClient<Request, Answer> client) {
         this.client = client;
@@ -60,9 +60,9 @@ public final class SqlClient implements AutoCloseable {
      */
     public List<SqlResult> execute(SqlBatch batch) {
         Request request = Request.newBuilder().setRehearse(batch.encoded(false)).build();
-        return attempts.run(
+        return transactionRetry.run(
                 () -> ask(Consistency.LINEARIZABLE, request)
-                        .thenApply(rehearsed -> new Attempts.Attempt<>(
+                        .thenApply(rehearsed -> new TransactionRetry.Attempt<>(
                                 Batches.results(rehearsed.getResultsList()),
                                 rehearsed.hasCommit() ? rehearsed.getCommit() : null)),
                 client::propose);
@@ -79,7 +79,7 @@ public final class SqlClient implements AutoCloseable {
      */
     public List<SqlRow> query(Consistency consistency, String sql, @Nullable Object... arguments) {
         Rehearse batch = new SqlBatch().query(sql, arguments).encoded(true);
-        Rehearsed found = Attempts.await(
+        Rehearsed found = TransactionRetry.await(
                 ask(consistency, Request.newBuilder().setRehearse(batch).build()));
         return Batches.results(found.getResultsList()).get(0).rows();
     }
@@ -95,7 +95,7 @@ public final class SqlClient implements AutoCloseable {
 
     /** {@return the number of times that this client has retried a transaction because of a conflict} */
     public long conflicts() {
-        return attempts.conflicts();
+        return transactionRetry.conflicts();
     }
 
     /** Closes the client. Pending calls fail. */

@@ -37,7 +37,7 @@ public final class SqlDatabase implements AutoCloseable {
     private final SqlStateMachine machine;
     private final StateReader<SqlStateMachine> reader;
 
-    private final Attempts attempts = new Attempts();
+    private final TransactionRetry transactionRetry = new TransactionRetry();
 
     private SqlDatabase(PaxosNode<Request, Answer> node, SqlStateMachine machine) {
         this.node = node;
@@ -69,9 +69,9 @@ public final class SqlDatabase implements AutoCloseable {
      */
     public <T extends @Nullable Object, E extends Exception> T transact(SqlTransaction<T, E> transaction) throws E {
         Objects.requireNonNull(transaction, "transaction");
-        Rehearsed<T> ended = attempts.run(
+        Rehearsed<T> ended = transactionRetry.run(
                 () -> reader.read(Consistency.LINEARIZABLE, machine -> machine.rehearse(false, transaction))
-                        .thenApply(rehearsed -> new Attempts.Attempt<>(rehearsed, rehearsed.commit())),
+                        .thenApply(rehearsed -> new TransactionRetry.Attempt<>(rehearsed, rehearsed.commit())),
                 node::propose);
         Throwable thrown = ended.thrown();
         if (thrown != null) {
@@ -103,8 +103,8 @@ public final class SqlDatabase implements AutoCloseable {
     public <T extends @Nullable Object> T read(Consistency consistency, SqlQuery<T> query) {
         Objects.requireNonNull(query, "query");
         try (Readers.Opening opening = new Readers.Opening()) {
-            Connection connection =
-                    Attempts.await(reader.read(consistency, opening::by)).connection();
+            Connection connection = TransactionRetry.await(reader.read(consistency, opening::by))
+                    .connection();
             try {
                 return query.run(connection);
             } catch (SQLException e) {
@@ -141,13 +141,13 @@ public final class SqlDatabase implements AutoCloseable {
         if (name.isEmpty()) {
             throw new SqlException.Refused("a migration needs an id that is not blank, such as \"001-accounts\"");
         }
-        List<SqlText> wanted = Permitted.inMigration(statements);
+        List<SqlText> wanted = StatementPolicy.inMigration(statements);
         List<String> texts = wanted.stream().map(SqlText::text).toList();
         for (int attempt = 1; ; attempt++) {
             // Only the wait for the cluster has the usual deadline. The trial run takes as long as its indexes need.
-            Attempts.await(reader.read(Consistency.LINEARIZABLE, machine -> true));
+            TransactionRetry.await(reader.read(Consistency.LINEARIZABLE, machine -> true));
             long startNanos = System.nanoTime();
-            Migrate migration = Attempts.await(
+            Migrate migration = TransactionRetry.await(
                     reader.read(Consistency.LOCAL, machine -> machine.rehearse(name, texts), TRIAL_DEADLINE));
             if (migration.getDigest().isEmpty()) {
                 checkSame(name, wanted, migration);
@@ -160,9 +160,9 @@ public final class SqlDatabase implements AutoCloseable {
                 }
                 case REFUSED -> throw new SqlException.Constraint(answer.getRefused(), null);
                 default -> {
-                    if (attempt == Attempts.MAX) {
-                        throw new SqlException.Conflict("concurrent migrations changed the schema " + Attempts.MAX
-                                + " times. This migration was not applied; try again");
+                    if (attempt == TransactionRetry.MAX) {
+                        throw new SqlException.Conflict("concurrent migrations changed the schema "
+                                + TransactionRetry.MAX + " times. This migration was not applied; try again");
                     }
                 }
             }
@@ -172,7 +172,7 @@ public final class SqlDatabase implements AutoCloseable {
     /** Applying a migration takes about as long as its trial run, and a slow one gets a deadline to match. */
     private Answer propose(Migrate migration, Duration trial) {
         Request request = Request.newBuilder().setMigrate(migration).build();
-        return Attempts.await(
+        return TransactionRetry.await(
                 trial.compareTo(SLOW_TRIAL) < 0
                         ? node.propose(request)
                         : node.propose(request, trial.multipliedBy(4).plusMinutes(1)));
@@ -195,7 +195,7 @@ public final class SqlDatabase implements AutoCloseable {
 
     /** {@return the number of times that this member has retried a transaction because of a conflict} */
     public long conflicts() {
-        return attempts.conflicts();
+        return transactionRetry.conflicts();
     }
 
     /** {@return the underlying node, which provides the status, the membership and the leader} */

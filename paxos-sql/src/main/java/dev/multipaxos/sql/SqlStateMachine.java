@@ -32,8 +32,8 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
 
     private final DatabaseFiles files;
     private final long checkpointNanos;
-    private final Moments moments;
-    private final Recorder recorder = new Recorder();
+    private final CrashPoints crashPoints;
+    private final ChangeCapture changeCapture = new ChangeCapture();
 
     private @Nullable Parts parts; // null before open
     private long slot; // the last executed slot
@@ -44,22 +44,22 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
     private static final class Parts {
         final Statements own;
         final Statements users;
-        final Effort effort;
+        final WorkLimit workLimit;
         final LastChanges lastChanges = new LastChanges();
         final Certification certification;
         final Migrations migrations;
         Schema schema;
 
-        Parts(Path file, Recorder recorder, Moments moments) throws SQLException {
+        Parts(Path file, ChangeCapture changeCapture, CrashPoints crashPoints) throws SQLException {
             Connection connection = Connections.writer(file);
-            Function.create(connection, Recorder.NAME, recorder);
+            Function.create(connection, ChangeCapture.NAME, changeCapture);
             SqlFunctions.addNewId(connection);
             own = new Statements(connection);
             users = new Statements(connection);
-            effort = new Effort(
+            workLimit = new WorkLimit(
                     connection, Runtime.getRuntime().maxMemory(), System::nanoTime, file.toFile()::getUsableSpace);
             lastChanges.read(own);
-            certification = new Certification(own, lastChanges, moments);
+            certification = new Certification(own, lastChanges, crashPoints);
             migrations = new Migrations(own);
             schema = readSchema();
             migrations.createTriggers(schema);
@@ -75,17 +75,17 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
     private @Nullable Checkpoints checkpoints;
 
     SqlStateMachine(Path directory) {
-        this(directory, Checkpoints.INTERVAL_NANOS, Moments.NONE);
+        this(directory, Checkpoints.INTERVAL_NANOS, CrashPoints.NONE);
     }
 
     /**
      * Creates a state machine that is not open yet.
      * @param checkpointNanos the interval at which committed slots are made durable
      */
-    SqlStateMachine(Path directory, long checkpointNanos, Moments moments) {
-        this.files = new DatabaseFiles(directory, moments);
+    SqlStateMachine(Path directory, long checkpointNanos, CrashPoints crashPoints) {
+        this.files = new DatabaseFiles(directory, crashPoints);
         this.checkpointNanos = checkpointNanos;
-        this.moments = moments;
+        this.crashPoints = crashPoints;
     }
 
     // ---- the store
@@ -99,7 +99,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
             create(file, 0, List.of(), null);
         }
         try {
-            Parts opened = new Parts(file, recorder, moments);
+            Parts opened = new Parts(file, changeCapture, crashPoints);
             parts = opened;
             long format = Connections.number(opened.own.get("PRAGMA user_version"));
             if (format > FORMAT) {
@@ -118,7 +118,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
             throw new IOException(file + " cannot be used: " + Connections.says(e) + ". " + advice(e), e);
         }
         readers = new Readers(file);
-        checkpoints = new Checkpoints(file, slot, checkpointNanos, readers, moments);
+        checkpoints = new Checkpoints(file, slot, checkpointNanos, readers, crashPoints);
         checkpoints.checkpoint();
         if (checkpoints.durableSlot() < slot) { // The journal may be truncated up to the returned slot.
             throw new IOException(
@@ -180,9 +180,9 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
             update.executeUpdate();
             store(current.own, changed);
             current.lastChanges.store(current.own);
-            moments.reached("a slot is written");
+            crashPoints.reached("a slot is written");
             current.own.run("COMMIT");
-            moments.reached("a slot is committed");
+            crashPoints.reached("a slot is committed");
             writing = false;
             slot = executed;
             checkpoints().committed(executed);
@@ -242,7 +242,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
     public OptionalLong digest(Context at) {
         Parts current = parts();
         try {
-            return Sample.digest(current.own, current.schema, at.slot());
+            return SampledDigest.digest(current.own, current.schema, at.slot());
         } catch (SQLException e) {
             throw failed(e);
         }
@@ -292,20 +292,21 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
     /** Runs a transaction speculatively and rolls it back. */
     <T extends @Nullable Object> Rehearsed<T> rehearse(boolean readOnly, SqlTransaction<T, ?> transaction) {
         Parts current = parts();
-        Rehearsal rehearsal = new Rehearsal(current.users, recorder, current.schema, current.effort, readOnly);
+        SpeculativeTransaction speculativeTransaction =
+                new SpeculativeTransaction(current.users, changeCapture, current.schema, current.workLimit, readOnly);
         T result = null;
         Throwable thrown = null;
         begin(current);
-        recorder.begin(current.effort);
+        changeCapture.begin(current.workLimit);
         try {
-            current.effort.limit();
-            result = transaction.run(rehearsal);
+            current.workLimit.limit();
+            result = transaction.run(speculativeTransaction);
         } catch (Throwable e) { // The exception goes to the caller and must not stop this node.
             thrown = e;
         }
-        rehearsal.end();
-        List<Recorder.ChangedRow> changed = recorder.end();
-        String failure = rehearsal.failure();
+        speculativeTransaction.end();
+        List<ChangeCapture.ChangedRow> changed = changeCapture.end();
+        String failure = speculativeTransaction.failure();
         takeBack(current);
         if (thrown == null && failure != null) {
             thrown = new SqlException.Failed(
@@ -315,7 +316,8 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
             return new Rehearsed<>(result, thrown, null);
         }
         try {
-            Commit.Builder commit = WriteSet.of(current.schema, slot, changed, rehearsal.reliedOn()).toBuilder();
+            Commit.Builder commit =
+                    WriteSet.of(current.schema, slot, changed, speculativeTransaction.reliedOn()).toBuilder();
             return new Rehearsed<>(
                     result,
                     null,
@@ -359,7 +361,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
     /** Rolls a trial run back. SQLite has done so already after an interrupt, a full disk or an I/O error. */
     private void takeBack(Parts current) {
         try {
-            current.effort.unlimit();
+            current.workLimit.unlimit();
             current.own.run("ROLLBACK");
         } catch (SQLException e) {
             if (!Connections.isRolledBackAlready(e)) {
@@ -409,7 +411,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         Parts old = parts();
         try {
             old.own.connection().close();
-            parts = new Parts(file, recorder, moments);
+            parts = new Parts(file, changeCapture, crashPoints);
         } catch (SQLException e) {
             throw new IOException(file + " cannot be opened: " + Connections.says(e), e);
         }

@@ -87,10 +87,10 @@ record Table(
                         .collect(Collectors.joining(" AND "));
     }
 
-    /** {@return temporary triggers that report each changed row to a {@link Recorder}} */
+    /** {@return temporary triggers that report each changed row to a {@link ChangeCapture}} */
     List<String> triggers() {
         List<String> triggers = new ArrayList<>();
-        for (Recorder.Change change : Recorder.Change.values()) {
+        for (ChangeCapture.Change change : ChangeCapture.Change.values()) {
             List<String> values = new ArrayList<>();
             if (change.hasBefore()) {
                 columns.forEach(column -> values.add("old." + SqlText.quoted(column)));
@@ -99,10 +99,10 @@ record Table(
                 columns.forEach(column -> values.add("new." + SqlText.quoted(column)));
             }
             StringBuilder body = new StringBuilder();
-            for (int from = 0; from < values.size(); from += Recorder.CELLS_AT_A_TIME) {
-                int to = Math.min(values.size(), from + Recorder.CELLS_AT_A_TIME);
+            for (int from = 0; from < values.size(); from += ChangeCapture.CELLS_AT_A_TIME) {
+                int to = Math.min(values.size(), from + ChangeCapture.CELLS_AT_A_TIME);
                 body.append("SELECT ")
-                        .append(Recorder.NAME)
+                        .append(ChangeCapture.NAME)
                         .append('(')
                         .append(index)
                         .append(',')
@@ -119,7 +119,7 @@ record Table(
         return triggers;
     }
 
-    String trigger(Recorder.Change change) {
+    String trigger(ChangeCapture.Change change) {
         return Schema.RESERVED + index + "_" + change;
     }
 

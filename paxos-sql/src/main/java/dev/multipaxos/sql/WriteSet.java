@@ -1,6 +1,6 @@
 package dev.multipaxos.sql;
 
-import dev.multipaxos.sql.Recorder.ChangedRow;
+import dev.multipaxos.sql.ChangeCapture.ChangedRow;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Row;

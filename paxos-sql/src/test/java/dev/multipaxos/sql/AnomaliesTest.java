@@ -93,7 +93,7 @@ class AnomaliesTest {
         assertThat(member.catchUp().get(0).hasCommitted()).isTrue();
     }
 
-    private static long leave(Sql sql, int doctor, boolean relies) {
+    private static long goOffCall(Sql sql, int doctor, boolean relies) {
         if (relies) {
             sql.relyOn(" Doctor ");
         }
@@ -103,13 +103,13 @@ class AnomaliesTest {
 
     @Test
     void write_skew_g2_item_happens_unless_a_transaction_relies_on_the_table() {
-        assertThat(together(sql -> leave(sql, 1, true), sql -> leave(sql, 2, true))
+        assertThat(together(sql -> goOffCall(sql, 1, true), sql -> goOffCall(sql, 2, true))
                         .get(1)
                         .getConflict())
                 .isEqualTo("something in doctor has changed");
         assertThat(rows("SELECT sum(on_call) AS n FROM doctor")).isEqualTo("[{n=1}]");
         member.transact(sql -> sql.update("UPDATE doctor SET on_call = 1"));
-        together(sql -> leave(sql, 1, false), sql -> leave(sql, 2, false));
+        together(sql -> goOffCall(sql, 1, false), sql -> goOffCall(sql, 2, false));
         assertThat(rows("SELECT sum(on_call) AS n FROM doctor")).isEqualTo("[{n=0}]");
     }
 

@@ -34,7 +34,7 @@ class CheckpointsTest {
     @Test
     void a_slot_that_commits_after_the_fsync_is_not_yet_durable(@TempDir Path directory) throws IOException {
         List<LocalMember> running = new ArrayList<>();
-        Moments another = moment -> {
+        CrashPoints another = moment -> {
             if (moment.equals("the log is forced") && !running.isEmpty()) {
                 running.remove(0).transact(sql -> sql.update("INSERT INTO t VALUES(2, 2)"));
             }
@@ -51,7 +51,7 @@ class CheckpointsTest {
     @Test
     void the_wal_is_truncated_even_if_a_reader_is_always_open(@TempDir Path directory) throws Exception {
         List<Readers.Reader> open = new ArrayList<>();
-        Moments ending = moment -> {
+        CrashPoints ending = moment -> {
             if (moment.equals("the writer waits for readers")) {
                 end(open);
             }

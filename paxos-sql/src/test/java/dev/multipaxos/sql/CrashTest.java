@@ -114,13 +114,13 @@ class CrashTest {
                 copyFiles(copy.directory(), directory);
                 Copy lost = new Copy(copy.moment() + ", with power loss", directory, copy.durableSlot(), copy.forced());
                 losePower(lost, random);
-                endsEqual(lost, expected);
-                endsEqual(copy, expected);
+                assertRecovers(lost, expected);
+                assertRecovers(copy, expected);
             }
         }
     }
 
-    private void endsEqual(Copy copy, byte[] expected) throws IOException {
+    private void assertRecovers(Copy copy, byte[] expected) throws IOException {
         try (LocalMember again = new LocalMember(copy.directory(), log)) {
             assertThat(again.slot()).as(copy.moment()).isGreaterThanOrEqualTo(copy.durableSlot());
             if (again.slot() > 0) {
@@ -137,8 +137,10 @@ class CrashTest {
         for (Path wal : files(copy.directory(), "*-wal")) {
             byte[] now = Files.readAllBytes(wal);
             byte[] before = copy.forced().getOrDefault(String.valueOf(wal.getFileName()), new byte[0]);
-            boolean goesOn = before.length <= now.length && Arrays.equals(before, Arrays.copyOf(now, before.length));
-            int kept = goesOn ? before.length : 0; // A WAL that was reset has already been copied into the database.
+            boolean appendedOnly =
+                    before.length <= now.length && Arrays.equals(before, Arrays.copyOf(now, before.length));
+            int kept =
+                    appendedOnly ? before.length : 0; // A WAL that was reset has already been copied into the database.
             Files.write(wal, Arrays.copyOf(now, kept + random.nextInt(now.length - kept + 1)));
         }
     }

@@ -40,7 +40,7 @@ class LocalFailuresTest {
             Connections.run(connection, "PRAGMA max_page_count=1"); // This limits the database to its current size.
             Connections.run(connection, "BEGIN IMMEDIATE");
             Certification certification =
-                    new Certification(new Statements(connection), new LastChanges(), Moments.NONE);
+                    new Certification(new Statements(connection), new LastChanges(), CrashPoints.NONE);
             Schema schema = Schema.read(connection, commit.getSchema());
             assertThatThrownBy(() -> certification.execute(2, schema, commit))
                     .isInstanceOf(SQLException.class)

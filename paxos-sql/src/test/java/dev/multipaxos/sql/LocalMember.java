@@ -32,16 +32,16 @@ final class LocalMember implements AutoCloseable {
     private long slot;
 
     /** Opens the database in a directory. All members share the log, which has a list of commands for each slot. */
-    LocalMember(Path directory, List<List<Request>> log, Moments moments) throws IOException {
+    LocalMember(Path directory, List<List<Request>> log, CrashPoints crashPoints) throws IOException {
         this.log = log;
-        machine = new SqlStateMachine(directory, Long.MAX_VALUE, moments); // The test triggers checkpoints.
+        machine = new SqlStateMachine(directory, Long.MAX_VALUE, crashPoints); // The test triggers checkpoints.
         long held = machine.open(entries::add);
         lost = held == DurableStateMachine.LOST;
         slot = Math.max(0, held);
     }
 
     LocalMember(Path directory, List<List<Request>> log) throws IOException {
-        this(directory, log, Moments.NONE);
+        this(directory, log, CrashPoints.NONE);
     }
 
     long slot() {
@@ -105,7 +105,8 @@ final class LocalMember implements AutoCloseable {
 
     Answer migrate(String id, String... scripts) {
         Migrate migration = machine.rehearse(
-                id, Permitted.inMigration(scripts).stream().map(SqlText::text).toList());
+                id,
+                StatementPolicy.inMigration(scripts).stream().map(SqlText::text).toList());
         log.add(List.of(Request.newBuilder().setMigrate(migration).build()));
         return catchUp().get(0);
     }

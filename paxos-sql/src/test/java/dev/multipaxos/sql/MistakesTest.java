@@ -42,12 +42,13 @@ class MistakesTest {
         SqlDatabase database = alone(directory).start();
         database.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
         CountDownLatch closed = new CountDownLatch(1);
-        CountDownLatch told = new CountDownLatch(1);
+        CountDownLatch callerNotified = new CountDownLatch(1);
         FutureTask<Long> transaction = new FutureTask<>(() -> database.transact(sql -> {
             sql.update("INSERT INTO t VALUES(1)");
             database.close();
             closed.countDown();
-            told.await(); // Without this wait, the caller could see the next statement fail instead of NodeStopped.
+            callerNotified
+                    .await(); // Without this wait, the caller could see the next statement fail instead of NodeStopped.
             return sql.update("INSERT INTO t VALUES(2)");
         }));
         Thread caller = new Thread(transaction, "caller");
@@ -57,7 +58,7 @@ class MistakesTest {
             assertThatThrownBy(() -> transaction.get(1, TimeUnit.MINUTES))
                     .hasCauseInstanceOf(PaxosException.NodeStopped.class);
         } finally {
-            told.countDown();
+            callerNotified.countDown();
         }
         database.close();
         try (SqlDatabase again = alone(directory).start()) {

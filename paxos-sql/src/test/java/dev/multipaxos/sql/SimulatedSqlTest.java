@@ -57,7 +57,7 @@ class SimulatedSqlTest {
         private final SqlStateMachine machine;
 
         Stepped(Path directory) {
-            machine = new SqlStateMachine(directory, Long.MAX_VALUE, Moments.NONE);
+            machine = new SqlStateMachine(directory, Long.MAX_VALUE, CrashPoints.NONE);
         }
 
         @Override

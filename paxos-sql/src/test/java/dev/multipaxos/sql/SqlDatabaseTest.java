@@ -181,7 +181,7 @@ class SqlDatabaseTest {
 
     @Test
     void a_member_rebuilds_its_deleted_database() throws IOException {
-        trio.awaitFounded();
+        trio.awaitBootstrap();
         trio.stop(3);
         transfer(trio.member(1), 1, 2, 50);
         try (DirectoryStream<Path> files =

@@ -36,19 +36,19 @@ class TrialLimitsTest {
         connection.close();
     }
 
-    private Rehearsal begin(LongSupplier nanoTime, LongSupplier freeDiskBytes) throws SQLException {
-        Recorder recorder = new Recorder();
-        Function.create(connection, Recorder.NAME, recorder);
+    private SpeculativeTransaction begin(LongSupplier nanoTime, LongSupplier freeDiskBytes) throws SQLException {
+        ChangeCapture changeCapture = new ChangeCapture();
+        Function.create(connection, ChangeCapture.NAME, changeCapture);
         Connections.run(connection, "CREATE TABLE t(id INTEGER PRIMARY KEY)");
         Schema schema = Schema.read(connection, 1);
         new Migrations(statements).createTriggers(schema);
-        Effort effort = new Effort(connection, HEAP_BYTES, nanoTime, freeDiskBytes);
-        effort.limit();
-        recorder.begin(effort);
-        return new Rehearsal(statements, recorder, schema, effort, false);
+        WorkLimit workLimit = new WorkLimit(connection, HEAP_BYTES, nanoTime, freeDiskBytes);
+        workLimit.limit();
+        changeCapture.begin(workLimit);
+        return new SpeculativeTransaction(statements, changeCapture, schema, workLimit, false);
     }
 
-    private Rehearsal begin() throws SQLException {
+    private SpeculativeTransaction begin() throws SQLException {
         return begin(() -> 0, () -> Long.MAX_VALUE);
     }
 
@@ -62,7 +62,7 @@ class TrialLimitsTest {
                 NUMBERS + "INSERT INTO t SELECT i FROM n | a quarter of this member's heap"
             })
     void a_statement_that_needs_too_much_heap_fails(String sql, String message) throws SQLException {
-        Rehearsal trial = begin();
+        SpeculativeTransaction trial = begin();
         assertThatThrownBy(() -> trial.run(sql, List.of(), outcome -> outcome))
                 .isInstanceOf(SqlException.Failed.class)
                 .hasMessageContaining(message);
@@ -70,7 +70,7 @@ class TrialLimitsTest {
 
     @Test
     void a_statement_with_too_many_tokens_is_refused() throws SQLException {
-        Rehearsal trial = begin();
+        SpeculativeTransaction trial = begin();
         assertThatThrownBy(() -> trial.query("SELECT 1 IN (" + "1,".repeat(100_000) + "1)"))
                 .isInstanceOf(SqlException.Refused.class)
                 .hasMessageContaining("too long for this member's heap");
@@ -78,7 +78,7 @@ class TrialLimitsTest {
 
     @Test
     void an_error_that_quotes_a_large_value_is_shortened() throws SQLException {
-        Rehearsal trial = begin();
+        SpeculativeTransaction trial = begin();
         assertThatThrownBy(() -> trial.query("SELECT json_extract('{}', printf('%.*c', 500000, 'x'))"))
                 .satisfies(e ->
                         assertThat(e.getMessage()).startsWith("bad JSON path").hasSizeLessThan(3_000));
@@ -86,7 +86,7 @@ class TrialLimitsTest {
 
     @Test
     void large_statements_and_arguments_do_not_stay_in_the_cache() throws SQLException {
-        Rehearsal trial = begin();
+        SpeculativeTransaction trial = begin();
         String large = "SELECT length('" + "x".repeat(100_000) + "')";
         trial.queryLong(large);
         trial.queryLong("SELECT length(?)", (Object) new byte[100_000]);
@@ -99,7 +99,7 @@ class TrialLimitsTest {
     @Test
     void a_statement_with_few_but_slow_instructions_is_interrupted() throws SQLException {
         AtomicLong nanos = new AtomicLong();
-        Rehearsal trial = begin(() -> nanos.addAndGet(TimeUnit.SECONDS.toNanos(1)), () -> Long.MAX_VALUE);
+        SpeculativeTransaction trial = begin(() -> nanos.addAndGet(TimeUnit.SECONDS.toNanos(1)), () -> Long.MAX_VALUE);
         assertThatThrownBy(() -> trial.queryLong(NUMBERS + "SELECT count(*) FROM n"))
                 .hasMessageContaining("does more than a member can do");
     }
@@ -107,7 +107,7 @@ class TrialLimitsTest {
     @Test
     void time_between_statements_does_not_count() throws SQLException {
         AtomicLong nanos = new AtomicLong();
-        Rehearsal trial = begin(nanos::get, () -> Long.MAX_VALUE);
+        SpeculativeTransaction trial = begin(nanos::get, () -> Long.MAX_VALUE);
         trial.queryLong("SELECT 1");
         nanos.addAndGet(TimeUnit.HOURS.toNanos(1));
         assertThat(trial.queryLong(NUMBERS + "SELECT count(*) FROM n")).isEqualTo(20_000);
@@ -117,7 +117,8 @@ class TrialLimitsTest {
     void a_statement_that_fills_the_disk_is_interrupted_while_space_is_left() throws SQLException {
         AtomicLong nanos = new AtomicLong();
         AtomicLong free = new AtomicLong(1_000);
-        Rehearsal trial = begin(() -> nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(10)), () -> free.addAndGet(-100));
+        SpeculativeTransaction trial =
+                begin(() -> nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(10)), () -> free.addAndGet(-100));
         assertThatThrownBy(() -> trial.queryLong(NUMBERS + "SELECT count(*) FROM n"))
                 .hasMessageContaining("free disk space");
         assertThat(free).hasValue(400);

@@ -48,7 +48,7 @@ final class Trio implements AutoCloseable {
      * Waits until bootstrap is complete on all members. If an initial member stops earlier, the others wait for it,
      * even if commands have already been applied.
      */
-    void awaitFounded() {
+    void awaitBootstrap() {
         long begunNanos = System.nanoTime();
         for (SqlDatabase member : members) {
             while (!member.node().status().membership().awaitedFounders().isEmpty()) {

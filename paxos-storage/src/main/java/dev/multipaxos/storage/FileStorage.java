@@ -6,9 +6,27 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.crypto.Keyring;
+import dev.multipaxos.storage.directory.BackgroundDeleter;
+import dev.multipaxos.storage.directory.SegmentPreallocator;
+import dev.multipaxos.storage.directory.SpaceGauge;
+import dev.multipaxos.storage.directory.StorageDirectory;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.FileSystemDisk;
+import dev.multipaxos.storage.format.IdentityFile;
+import dev.multipaxos.storage.format.RecordLayout;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.inspect.DirectoryVisitor;
+import dev.multipaxos.storage.io.BackgroundThread;
+import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.storage.journal.Journal;
+import dev.multipaxos.storage.journal.JournalReader;
+import dev.multipaxos.storage.journal.JournalRecovery;
+import dev.multipaxos.storage.journal.Trimmer;
+import dev.multipaxos.storage.snapshot.FileSnapshots;
+import dev.multipaxos.storage.verify.Inspection;
+import dev.multipaxos.storage.verify.Scrubber;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -69,10 +87,10 @@ public final class FileStorage implements DurableStorage {
     private volatile @Nullable Closeable lock;
     private final List<BackgroundThread> ownThreads = new ArrayList<>();
     private @Nullable StorageDirectory directory;
-    private @Nullable Remover remover;
+    private @Nullable BackgroundDeleter backgroundDeleter;
     private volatile @Nullable FileSnapshots snapshots;
     private volatile Keyring keys = Keyring.NONE;
-    private @Nullable Spares spares;
+    private @Nullable SegmentPreallocator segmentPreallocator;
     private @Nullable JournalReader reader;
     private @Nullable Journal journal;
     private @Nullable Trimmer trimmer;
@@ -230,17 +248,17 @@ public final class FileStorage implements DurableStorage {
 
     @Override
     public Bytes foundingRecord() throws StorageException {
-        Owner owner = owner();
-        return owner == null ? Bytes.EMPTY : owner.foundingRecord();
+        IdentityFile identityFile = identityFile();
+        return identityFile == null ? Bytes.EMPTY : identityFile.foundingRecord();
     }
 
     @Override
     public int node() throws StorageException {
-        Owner owner = owner();
-        return owner == null ? 0 : owner.node();
+        IdentityFile identityFile = identityFile();
+        return identityFile == null ? 0 : identityFile.node();
     }
 
-    private @Nullable Owner owner() throws StorageException {
+    private @Nullable IdentityFile identityFile() throws StorageException {
         try {
             disk.createDirectory();
             return StorageDirectory.owner(disk);
@@ -257,7 +275,7 @@ public final class FileStorage implements DurableStorage {
         lock();
         boolean done = false;
         try {
-            gauge.setSegmentBytes(options.segmentBytes(), disk.list().contains(Owner.FILE));
+            gauge.setSegmentBytes(options.segmentBytes(), disk.list().contains(IdentityFile.FILE));
             Keyring keyring = new Keyring(
                     options.keys(),
                     options.encryptionRequired(),
@@ -265,8 +283,9 @@ public final class FileStorage implements DurableStorage {
                     background == null ? FileStorage::runAlone : background);
             StorageDirectory opened = new StorageDirectory(disk, random, options.segmentBytes(), keyring);
             boolean formatted = opened.open(node, foundingRecord);
-            Remover made = new Remover(disk, executor("paxos-storage-remove"), keyring.files()::remove);
-            remover = made;
+            BackgroundDeleter made =
+                    new BackgroundDeleter(disk, executor("paxos-storage-remove"), keyring.files()::remove);
+            backgroundDeleter = made;
             snapshots = new FileSnapshots(disk, opened.owner().cluster(), keyring, random, made);
             directory = opened;
             keys = keyring;
@@ -287,7 +306,7 @@ public final class FileStorage implements DurableStorage {
             disk.createDirectory();
             Closeable taken = lock == null ? disk.lock(LOCK) : null;
             if (taken == null) {
-                throw Failures.inUse(disk.describe(LOCK));
+                throw StorageErrors.inUse(disk.describe(LOCK));
             }
             lock = taken;
         } catch (IOException e) {
@@ -310,20 +329,25 @@ public final class FileStorage implements DurableStorage {
             index.segments().forEach(segment -> keys.files().addSegment(segment.name, segment.header.keys()));
             pastCache = recovery.readPastCache();
             gauge.measure();
-            Spares made = new Spares(
-                    opened, executor("paxos-storage-spare"), random, options.segmentBytes(), gauge, opened(remover));
+            SegmentPreallocator made = new SegmentPreallocator(
+                    opened,
+                    executor("paxos-storage-spare"),
+                    random,
+                    options.segmentBytes(),
+                    gauge,
+                    opened(backgroundDeleter));
             Journal recovered = new Journal(opened, made, gauge, index, end);
-            spares = made;
+            segmentPreallocator = made;
             journal = recovered;
             reader = new JournalReader(disk, index, opened.owner(), opened.keyring());
-            trimmer = new Trimmer(opened, index, opened(remover), made);
+            trimmer = new Trimmer(opened, index, opened(backgroundDeleter), made);
             scrubber = new Scrubber(disk, index, opened(snapshots), opened.owner(), listener);
             opened(scrubber).start(options.scrubbing());
             recovered.begin(); // Corruption of the replayed records must never look like a torn tail.
             if (opened.manifest().durable() < end.mark()) {
                 opened.replaceManifest(opened.manifest().durableTo(end.mark()));
             }
-            opened.reserve().ensureMinimum();
+            opened.diskReserve().ensureMinimum();
             gauge.measure();
         } catch (IOException e) {
             StorageException why = named(e, disk.describe(""));
@@ -439,8 +463,8 @@ public final class FileStorage implements DurableStorage {
         try {
             open.mark();
             open.measure();
-            opened(directory).reserve().ensureMinimum();
-            opened(spares).retry();
+            opened(directory).diskReserve().ensureMinimum();
+            opened(segmentPreallocator).retry();
             pollKeys();
         } catch (IOException | RuntimeException | Error e) {
             throw failed(e, open);
@@ -521,7 +545,7 @@ public final class FileStorage implements DurableStorage {
     public void reencryptSnapshots() throws StorageException {
         FileSnapshots open = snapshots;
         if (open == null) {
-            throw Failures.closed(disk.describe(""));
+            throw StorageErrors.closed(disk.describe(""));
         }
         open.reencrypt();
     }
@@ -558,7 +582,7 @@ public final class FileStorage implements DurableStorage {
      */
     private StorageException failed(Throwable cause, Journal open) {
         IOException why = cause instanceof IOException io ? io : new IOException(cause);
-        StorageException latched = Failures.failed(open.path(), why);
+        StorageException latched = StorageErrors.failed(open.path(), why);
         failure = latched;
         return latched;
     }
@@ -615,18 +639,18 @@ public final class FileStorage implements DurableStorage {
     }
 
     private static StorageException named(IOException e, String path) {
-        return e instanceof StorageException named ? named : Failures.failed(path, e);
+        return e instanceof StorageException named ? named : StorageErrors.failed(path, e);
     }
 
     @Override
     public void close() {
         closeQuietly(scrubber);
         closeQuietly(snapshots == null ? null : snapshots::close);
-        if (spares != null) {
-            spares.close();
+        if (segmentPreallocator != null) {
+            segmentPreallocator.close();
         }
-        if (remover != null) {
-            remover.close();
+        if (backgroundDeleter != null) {
+            backgroundDeleter.close();
         }
         ownThreads.forEach(this::closeQuietly); // This is quick, because the threads stop between two writes.
         ownThreads.clear();
@@ -634,10 +658,10 @@ public final class FileStorage implements DurableStorage {
         closeQuietly(journal == null ? null : journal::close);
         directory = null;
         index = new SlotIndex(); // The next open rebuilds the index.
-        remover = null;
+        backgroundDeleter = null;
         snapshots = null;
         scrubber = null;
-        spares = null;
+        segmentPreallocator = null;
         reader = null;
         journal = null;
         trimmer = null;

@@ -1,5 +1,8 @@
 package dev.multipaxos.storage;
 
+import dev.multipaxos.storage.directory.SpaceGauge;
+import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.verify.Scrubber;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

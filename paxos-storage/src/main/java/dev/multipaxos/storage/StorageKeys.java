@@ -1,5 +1,6 @@
 package dev.multipaxos.storage;
 
+import dev.multipaxos.storage.crypto.KeyFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import javax.crypto.SecretKey;

@@ -36,7 +36,7 @@ import java.util.function.Predicate;
  * <p>Up to a limit, all subsets of the parts are tried. Above the limit, the subsets are: none, all, all but one, each
  * single part, each prefix, and some random subsets.
  */
-final class CrashStates {
+public final class CrashStates {
     /**
      * Limits the number of subsets that are tried.
      *
@@ -44,7 +44,7 @@ final class CrashStates {
      * @param atRandom the number of random subsets that are tried above that limit, in addition to the systematic
      *     subsets
      */
-    record Effort(int partsMax, int atRandom) {}
+    public record Effort(int partsMax, int atRandom) {}
 
     /** The sizes that a disk may write atomically. The first entry stands for an entire write. */
     private static final int[] GRAINS = {Integer.MAX_VALUE, 4096, 512};
@@ -54,13 +54,13 @@ final class CrashStates {
     private final List<Operation> unsynced = new ArrayList<>();
 
     /** Starts with a disk on which all files are durable. */
-    CrashStates(Map<String, Content> names) {
+    public CrashStates(Map<String, Content> names) {
         this.names = new TreeMap<>(names);
         names.values().forEach(content -> durable.put(content, content.first));
     }
 
     /** Records the next operation. */
-    void add(Operation operation) {
+    public void add(Operation operation) {
         if (operation instanceof Force force) {
             settle(part -> (part instanceof Write write && write.content() == force.content())
                     || (part instanceof Truncate truncate && truncate.content() == force.content()));
@@ -72,20 +72,20 @@ final class CrashStates {
     }
 
     private void settle(Predicate<Operation> covered) {
-        Left left = new Left();
+        StateAfterCrash stateAfterCrash = new StateAfterCrash();
         for (Operation operation : unsynced) {
             if (covered.test(operation)) {
-                parts(operation, Integer.MAX_VALUE).forEach(part -> part.accept(left));
+                parts(operation, Integer.MAX_VALUE).forEach(part -> part.accept(stateAfterCrash));
             }
         }
         unsynced.removeIf(covered);
-        left.bytes.keySet().forEach(content -> durable.put(content, left.finished(content)));
+        stateAfterCrash.bytes.keySet().forEach(content -> durable.put(content, stateAfterCrash.finished(content)));
         names.clear();
-        names.putAll(left.names);
+        names.putAll(stateAfterCrash.names);
     }
 
     /** The disk state after one crash. */
-    private final class Left {
+    private final class StateAfterCrash {
         final Map<String, Content> names = new TreeMap<>(CrashStates.this.names);
         final Map<Content, byte[]> bytes = new HashMap<>();
         final Map<Content, Integer> sizes = new HashMap<>();
@@ -131,23 +131,23 @@ final class CrashStates {
         }
     }
 
-    private List<Consumer<Left>> parts(Operation operation, int grain) {
-        List<Consumer<Left>> parts = new ArrayList<>();
+    private List<Consumer<StateAfterCrash>> parts(Operation operation, int grain) {
+        List<Consumer<StateAfterCrash>> parts = new ArrayList<>();
         if (operation instanceof NameChange change) {
-            parts.add(left -> change.apply(left.names));
+            parts.add(stateAfterCrash -> change.apply(stateAfterCrash.names));
         } else if (operation instanceof Truncate truncate) {
-            parts.add(left -> left.cut(truncate));
+            parts.add(stateAfterCrash -> stateAfterCrash.cut(truncate));
         } else if (operation instanceof Write write) {
             for (int at = write.position(); at < write.end(); ) {
                 int from = at;
                 int to = grain == Integer.MAX_VALUE ? write.end() : Math.min((at / grain + 1) * grain, write.end());
                 if (changes(write, from, to)) {
-                    parts.add(left -> left.write(write, from, to));
+                    parts.add(stateAfterCrash -> stateAfterCrash.write(write, from, to));
                 }
                 at = to;
             }
             if (write.extending()) {
-                parts.add(left -> left.grow(write));
+                parts.add(stateAfterCrash -> stateAfterCrash.grow(write));
             }
         }
         return parts;
@@ -166,20 +166,20 @@ final class CrashStates {
     }
 
     /** {@return the number of states that were visited} */
-    int forEach(Effort effort, SplittableRandom random, Consumer<SortedMap<String, byte[]>> visitor) {
+    public int forEach(Effort effort, SplittableRandom random, Consumer<SortedMap<String, byte[]>> visitor) {
         int visited = 0;
         int partsBefore = -1;
         for (int grain : GRAINS) {
-            List<Consumer<Left>> parts = new ArrayList<>();
+            List<Consumer<StateAfterCrash>> parts = new ArrayList<>();
             unsynced.forEach(operation -> parts.addAll(parts(operation, grain)));
             if (parts.size() == partsBefore) {
                 continue; // the smaller size splits no write
             }
             partsBefore = parts.size();
             for (BitSet subset : subsets(parts.size(), effort, random)) {
-                Left left = new Left();
-                subset.stream().forEach(part -> parts.get(part).accept(left));
-                visitor.accept(left.files());
+                StateAfterCrash stateAfterCrash = new StateAfterCrash();
+                subset.stream().forEach(part -> parts.get(part).accept(stateAfterCrash));
+                visitor.accept(stateAfterCrash.files());
                 visited++;
             }
         }

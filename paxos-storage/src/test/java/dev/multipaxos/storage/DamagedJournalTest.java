@@ -8,6 +8,11 @@ import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.storage.Fixture.Lost;
 import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.format.JournalFiles;
+import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.RecordLayout;
+import dev.multipaxos.storage.format.SegmentHeader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,14 +23,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how a start handles inconsistent segments, and how precisely it reports lost records. */
 class DamagedJournalTest extends SmallSegments {
-    private Fixture.Patient patiently() throws StorageException {
+    private Fixture.TolerantVisitor restartToleratingCorruption() throws StorageException {
         storage.close();
         storage = fresh();
-        return Fixture.startPatiently(storage);
+        return Fixture.startToleratingCorruption(storage);
     }
 
-    private void stops(String file, String why) {
-        assertThatThrownBy(this::patiently)
+    private void assertStartFails(String file, String why) {
+        assertThatThrownBy(this::restartToleratingCorruption)
                 .isInstanceOfSatisfying(
                         StorageException.class, e -> assertThat(e.code()).isEqualTo(Code.DAMAGED))
                 .hasMessageContaining(file)
@@ -33,8 +38,8 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     private void damageHeader(int segment, int batch) throws IOException {
-        String name = Places.segment(disk, segment);
-        Places.damage(disk, name, Places.batch(disk, name, batch));
+        String name = JournalFiles.segment(disk, segment);
+        JournalFiles.damage(disk, name, JournalFiles.batch(disk, name, batch));
     }
 
     @Test
@@ -43,26 +48,27 @@ class DamagedJournalTest extends SmallSegments {
         MemoryDisk other = new MemoryDisk();
         other.ids = new SplittableRandom(2);
         assertThat(Fixture.contents(other)).isEmpty();
-        String only = Places.segment(disk, 0);
-        disk.put(only, other.bytes(Places.segment(other, 0)));
-        stops(only, "not the one that was here");
+        String only = JournalFiles.segment(disk, 0);
+        disk.put(only, other.bytes(JournalFiles.segment(other, 0)));
+        assertStartFails(only, "not the one that was here");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void a_truncated_segment_is_fatal_corruption_and_not_a_torn_write(int number) throws Exception {
         write(1, 4);
-        String segment = Places.segment(disk, number);
-        Places.cut(disk, segment, SegmentHeader.BYTES + 5_000);
-        stops(segment, "the file ends here");
+        String segment = JournalFiles.segment(disk, number);
+        JournalFiles.cut(disk, segment, SegmentHeader.BYTES + 5_000);
+        assertStartFails(segment, "the file ends here");
     }
 
     @Test
     void a_segment_that_does_not_name_its_predecessor_fails_the_start() throws Exception {
         write(1, 3);
-        String second = Places.segment(disk, 1);
-        Places.mislead(disk, second, 1234, Places.header(disk, second).previousCrc());
-        stops(second, "does not follow");
+        String second = JournalFiles.segment(disk, 1);
+        JournalFiles.rewritePredecessor(
+                disk, second, 1234, JournalFiles.header(disk, second).previousCrc());
+        assertStartFails(second, "does not follow");
     }
 
     @Test
@@ -70,7 +76,7 @@ class DamagedJournalTest extends SmallSegments {
         write(1, 5);
         damageHeader(0, 1);
         damageHeader(0, 2);
-        stops(Places.segment(disk, 0), "promised and accepted is lost");
+        assertStartFails(JournalFiles.segment(disk, 0), "promised and accepted is lost");
     }
 
     @Test
@@ -78,7 +84,7 @@ class DamagedJournalTest extends SmallSegments {
         write(1, 5);
         damageHeader(0, 2);
         damageHeader(1, 0);
-        stops(Places.segment(disk, 0), "promised and accepted is lost");
+        assertStartFails(JournalFiles.segment(disk, 0), "promised and accepted is lost");
     }
 
     @Test
@@ -90,7 +96,7 @@ class DamagedJournalTest extends SmallSegments {
         write(1, 1);
         damageHeader(0, 1);
         disk.put(Manifest.FILE, old);
-        stops(Manifest.FILE, "it is an old copy");
+        assertStartFails(Manifest.FILE, "it is an old copy");
     }
 
     @Test
@@ -103,15 +109,15 @@ class DamagedJournalTest extends SmallSegments {
     @Test
     void a_batch_that_exactly_fills_its_segment_still_describes_the_previous_batch() throws Exception {
         write(1, 1);
-        long room = (long) Fixture.SEGMENT_BYTES - Places.batch(disk, Places.segment(disk, 0), 2);
+        long room = (long) Fixture.SEGMENT_BYTES - JournalFiles.batch(disk, JournalFiles.segment(disk, 0), 2);
         Stored last = Stored.of(1, 2, (int) (room - RecordLayout.headerLength(2) - RecordLayout.length(0)));
         last.appendTo(storage);
         storage.sync();
-        assertThat(Places.batch(disk, Places.segment(disk, 0), 3)).isEqualTo(Fixture.SEGMENT_BYTES);
+        assertThat(JournalFiles.batch(disk, JournalFiles.segment(disk, 0), 3)).isEqualTo(Fixture.SEGMENT_BYTES);
         damageHeader(0, 1);
-        Fixture.Patient patient = patiently();
-        assertThat(patient.lost).containsExactly(new Lost(1, 1, 1, 5, Fixture.NODE));
-        assertThat(patient.found).containsExactly(last);
+        Fixture.TolerantVisitor tolerantVisitor = restartToleratingCorruption();
+        assertThat(tolerantVisitor.lost).containsExactly(new Lost(1, 1, 1, 5, Fixture.NODE));
+        assertThat(tolerantVisitor.found).containsExactly(last);
     }
 
     @Test
@@ -129,6 +135,6 @@ class DamagedJournalTest extends SmallSegments {
         for (int i = 0; i < groups.length; i++) {
             expected.add(new Lost(groups[i], i + 1, i + 2, 10L * i + 2, 2));
         }
-        assertThat(patiently().lost).as("seed 1").isEqualTo(expected);
+        assertThat(restartToleratingCorruption().lost).as("seed 1").isEqualTo(expected);
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.disk.FileSystemDisk;
+import dev.multipaxos.storage.io.Writes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;

@@ -3,6 +3,11 @@ package dev.multipaxos.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.crypto.ContentCipher;
+import dev.multipaxos.storage.crypto.Encryption;
+import dev.multipaxos.storage.crypto.Keyring;
+import dev.multipaxos.storage.crypto.Keys;
+import dev.multipaxos.storage.format.RecordLayout;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;

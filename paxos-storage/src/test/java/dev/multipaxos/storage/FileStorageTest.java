@@ -13,6 +13,7 @@ import dev.multipaxos.spi.DurableStorage.Identity;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.directory.MemoryDisk;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -32,7 +32,7 @@ class FileSystemDiskTest {
     Path temp;
 
     /** Detects an fsync by the exception that it throws on an interrupted thread. It is not observable otherwise. */
-    private static void assertThatItForces(ThrowingCallable call) {
+    private static void assertFsyncs(ThrowingCallable call) {
         Thread.currentThread().interrupt();
         try {
             assertThatThrownBy(call).isInstanceOf(ClosedByInterruptException.class);
@@ -45,13 +45,13 @@ class FileSystemDiskTest {
     void a_file_its_directory_and_the_parent_of_a_new_directory_are_fsynced() throws IOException {
         FileSystemDisk disk = new FileSystemDisk(temp);
         try (DiskFile file = disk.create("file")) {
-            assertThatItForces(() -> file.force(false));
+            assertFsyncs(() -> file.force(false));
         }
         Assumptions.assumeTrue(
                 temp.getFileSystem().supportedFileAttributeViews().contains("posix"),
                 "this file system cannot open directories");
-        assertThatItForces(disk::syncDirectory);
-        assertThatItForces(new FileSystemDisk(temp.resolve("new"))::createDirectory);
+        assertFsyncs(disk::syncDirectory);
+        assertFsyncs(new FileSystemDisk(temp.resolve("new"))::createDirectory);
     }
 
     @Test
@@ -76,7 +76,7 @@ class FileSystemDiskTest {
         assertThat(target.flip()).isEqualTo(ByteBuffer.wrap(bytes));
     }
 
-    private static boolean allowsReadsPastTheCache(Path file) throws Exception {
+    private static boolean supportsDirectReads(Path file) throws Exception {
         Class<?> options = Class.forName("com.sun.nio.file.ExtendedOpenOption");
         OpenOption direct = (OpenOption) options.getField("DIRECT").get(null);
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, direct)) {
@@ -88,7 +88,7 @@ class FileSystemDiskTest {
 
     @Test
     void direct_reads_are_used_where_the_file_system_supports_them() throws Exception {
-        Assumptions.assumeTrue(allowsReadsPastTheCache(Files.writeString(temp.resolve("file"), "here")));
+        Assumptions.assumeTrue(supportsDirectReads(Files.writeString(temp.resolve("file"), "here")));
         FileSystemDisk disk = new FileSystemDisk(temp);
         DiskFile file = requireNonNull(disk.openPastCache("file"));
         assertThat(file.read(ByteBuffer.allocate(10), 1)).isEqualTo(3);

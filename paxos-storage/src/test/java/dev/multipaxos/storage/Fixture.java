@@ -3,6 +3,8 @@ package dev.multipaxos.storage;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.crypto.Keys;
+import dev.multipaxos.storage.directory.MemoryDisk;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -10,22 +12,22 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Test records, and helpers that append and replay them. */
-final class Fixture {
-    static final int NODE = 7;
-    static final Bytes FOUNDING = Bytes.utf8("three founders");
-    static final int SEGMENT_BYTES = FileStorage.SEGMENT_BYTES_MIN;
+public final class Fixture {
+    public static final int NODE = 7;
+    public static final Bytes FOUNDING = Bytes.utf8("three founders");
+    public static final int SEGMENT_BYTES = FileStorage.SEGMENT_BYTES_MIN;
 
     private Fixture() {}
 
     /** A record as a visitor sees it. */
-    record Stored(int group, int kind, long slotFrom, long slotTo, Bytes body) {
-        static Stored of(int group, long slot, int bytes) {
+    public record Stored(int group, int kind, long slotFrom, long slotTo, Bytes body) {
+        public static Stored of(int group, long slot, int bytes) {
             byte[] body = new byte[bytes];
             new SplittableRandom(31 * slot + bytes).nextBytes(body);
             return new Stored(group, 2, slot, slot, Bytes.wrap(body));
         }
 
-        void appendTo(FileStorage storage) throws StorageException {
+        public void appendTo(FileStorage storage) throws StorageException {
             int cut = body.length() / 3;
             storage.append(
                     group, kind, slotFrom, slotTo, 5, NODE, body.slice(0, cut), body.slice(cut, body.length() - cut));
@@ -33,16 +35,16 @@ final class Fixture {
     }
 
     /** A possible loss, as it is reported to a visitor. */
-    record Lost(int group, long slotFrom, long slotTo, long round, int node) {
-        boolean covers(Stored record) {
+    public record Lost(int group, long slotFrom, long slotTo, long round, int node) {
+        public boolean covers(Stored record) {
             return group == record.group() && slotFrom <= record.slotFrom() && record.slotTo() <= slotTo;
         }
     }
 
     /** A visitor that records corruption and lets the replay continue. */
-    static final class Patient implements RecordVisitor {
-        final List<Stored> found = new ArrayList<>();
-        final List<Lost> lost = new ArrayList<>();
+    public static final class TolerantVisitor implements RecordVisitor {
+        public final List<Stored> found = new ArrayList<>();
+        public final List<Lost> lost = new ArrayList<>();
 
         @Override
         public void record(int group, int kind, long slotFrom, long slotTo, Bytes body) {
@@ -56,53 +58,53 @@ final class Fixture {
     }
 
     /** Opens and replays a storage, tolerating corruption. */
-    static Patient startPatiently(FileStorage storage) throws StorageException {
-        Patient visitor = new Patient();
+    public static TolerantVisitor startToleratingCorruption(FileStorage storage) throws StorageException {
+        TolerantVisitor visitor = new TolerantVisitor();
         storage.open(NODE, FOUNDING);
         storage.replay(visitor);
         return visitor;
     }
 
     /** Creates a storage on an in-memory disk. It preallocates spare segments synchronously. */
-    static FileStorage on(MemoryDisk disk) {
+    public static FileStorage on(MemoryDisk disk) {
         return FileStorage.on(disk, Runnable::run, disk.ids::nextLong).withSegmentBytes(SEGMENT_BYTES);
     }
 
     /** {@return the storage, with encryption unless the keys are null} */
-    static FileStorage with(@Nullable Keys keys, FileStorage storage) {
+    public static FileStorage with(@Nullable Keys keys, FileStorage storage) {
         return keys == null ? storage : storage.withKeys(keys);
     }
 
-    static LongSupplier ids(long seed) {
+    public static LongSupplier ids(long seed) {
         return new SplittableRandom(seed)::nextLong;
     }
 
     /** Opens and replays a storage. */
-    static List<Stored> start(FileStorage storage) throws StorageException {
+    public static List<Stored> start(FileStorage storage) throws StorageException {
         storage.open(NODE, FOUNDING);
         return replay(storage);
     }
 
-    static List<Stored> replay(FileStorage storage) throws StorageException {
+    public static List<Stored> replay(FileStorage storage) throws StorageException {
         List<Stored> found = new ArrayList<>();
         storage.replay((group, kind, from, to, body) -> found.add(new Stored(group, kind, from, to, body)));
         return found;
     }
 
     /** Opens, replays and closes a storage. */
-    static List<Stored> contents(MemoryDisk disk) throws StorageException {
+    public static List<Stored> contents(MemoryDisk disk) throws StorageException {
         try (FileStorage storage = on(disk)) {
             return start(storage);
         }
     }
 
     /** {@return a disk that contains the batches; the last batch is synced, but no mark covers it} */
-    static MemoryDisk written(List<List<Stored>> batches) throws StorageException {
+    public static MemoryDisk written(List<List<Stored>> batches) throws StorageException {
         return written(batches, SEGMENT_BYTES);
     }
 
     /** {@return a disk like that of {@link #written(List)}, with the given segment size} */
-    static MemoryDisk written(List<List<Stored>> batches, int segmentBytes) throws StorageException {
+    public static MemoryDisk written(List<List<Stored>> batches, int segmentBytes) throws StorageException {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk).withSegmentBytes(segmentBytes)) {
             start(storage);
@@ -116,7 +118,7 @@ final class Fixture {
         return disk;
     }
 
-    static List<Stored> flat(List<List<Stored>> batches) {
+    public static List<Stored> flat(List<List<Stored>> batches) {
         return batches.stream().flatMap(List::stream).toList();
     }
 }

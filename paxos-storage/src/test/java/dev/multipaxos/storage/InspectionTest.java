@@ -4,7 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.crypto.Keys;
+import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.directory.TailCopy;
+import dev.multipaxos.storage.format.IdentityFile;
+import dev.multipaxos.storage.format.JournalFiles;
+import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.format.SnapshotLayout;
 import dev.multipaxos.storage.inspect.DirectoryVisitor;
+import dev.multipaxos.storage.io.RedundantFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -20,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class InspectionTest extends SmallSegments {
 
     /** Records each callback as a line of text. */
-    private static final class Told implements DirectoryVisitor {
+    private static final class RecordingVisitor implements DirectoryVisitor {
         final List<String> lines = new ArrayList<>();
 
         private void note(Object... words) {
@@ -96,14 +105,14 @@ class InspectionTest extends SmallSegments {
         return String.join(" ", Arrays.stream(words).map(String::valueOf).toList());
     }
 
-    private Told look() throws IOException {
-        Told told = new Told();
-        assertThat(FileStorage.inspect(disk, told)).isTrue();
-        return told;
+    private RecordingVisitor inspectDisk() throws IOException {
+        RecordingVisitor visitor = new RecordingVisitor();
+        assertThat(FileStorage.inspect(disk, visitor)).isTrue();
+        return visitor;
     }
 
-    private void isDamaged(String file, long offset, String what) throws IOException {
-        assertThat(look().of("damage"))
+    private void assertCorruption(String file, long offset, String what) throws IOException {
+        assertThat(inspectDisk().of("damage"))
                 .singleElement()
                 .asString()
                 .startsWith(line("damage", file, offset, ""))
@@ -122,9 +131,9 @@ class InspectionTest extends SmallSegments {
     void inspecting_a_directory_that_is_not_a_storage_reports_no_contents() throws Exception {
         MemoryDisk other = new MemoryDisk();
         other.put("notes", new byte[3]);
-        Told told = new Told();
-        assertThat(FileStorage.inspect(other, told)).isFalse();
-        assertThat(told.lines).isEmpty();
+        RecordingVisitor visitor = new RecordingVisitor();
+        assertThat(FileStorage.inspect(other, visitor)).isFalse();
+        assertThat(visitor.lines).isEmpty();
     }
 
     @Test
@@ -134,9 +143,9 @@ class InspectionTest extends SmallSegments {
         storage.trim(1, 5, 0, 0);
         snapshot(SnapshotLayout.CHUNK_BYTES);
         disk.put("unknown", new byte[3]);
-        String only = Places.segment(disk, 0);
+        String only = JournalFiles.segment(disk, 0);
         List<String> expected = List.of(
-                line("identity", Fixture.NODE, Places.manifest(disk).storageId(), true),
+                line("identity", Fixture.NODE, JournalFiles.manifest(disk).storageId(), true),
                 line("manifest", 1, List.of(only)),
                 "trimmed 1 5",
                 line("segment", only, Fixture.SEGMENT_BYTES, 0),
@@ -150,28 +159,29 @@ class InspectionTest extends SmallSegments {
                 "other RESERVE 81920",
                 "snapshot 1 5 65536",
                 "other unknown 3");
-        assertThat(look().lines).isEqualTo(expected);
+        assertThat(inspectDisk().lines).isEqualTo(expected);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {Owner.FILE, Manifest.FILE})
+    @ValueSource(strings = {IdentityFile.FILE, Manifest.FILE})
     void a_corrupt_unparsable_or_missing_identity_or_manifest_is_reported(String file) throws Exception {
         disk.bytes(file)[20] ^= 1;
-        isDamaged(file, 0, "the next start puts that right");
+        assertCorruption(file, 0, "the next start puts that right");
         disk.bytes(file)[4096 + 20] ^= 1;
-        isDamaged(file, 0, "both copies");
-        new CopiedFile(disk, file, file.equals(Owner.FILE) ? Owner.MAGIC : Manifest.MAGIC, 1)
+        assertCorruption(file, 0, "both copies");
+        new RedundantFile(disk, file, file.equals(IdentityFile.FILE) ? IdentityFile.MAGIC : Manifest.MAGIC, 1)
                 .write(ByteBuffer.allocate(3));
-        isDamaged(file, 0, "cannot be understood");
+        assertCorruption(file, 0, "cannot be understood");
         disk.remove(file);
-        isDamaged(file, 0, "missing");
+        assertCorruption(file, 0, "missing");
     }
 
     @Test
     void a_manifest_of_another_storage_is_reported() throws Exception {
-        Manifest other = Manifest.first(1234, Places.manifest(disk).segments().get(0));
-        new CopiedFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).write(other.encode());
-        isDamaged(Manifest.FILE, 0, "another storage");
+        Manifest other =
+                Manifest.first(1234, JournalFiles.manifest(disk).segments().get(0));
+        new RedundantFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).write(other.encode());
+        assertCorruption(Manifest.FILE, 0, "another storage");
     }
 
     @Test
@@ -179,35 +189,37 @@ class InspectionTest extends SmallSegments {
         write(1, 1);
         byte[] old = disk.bytes(Manifest.FILE).clone();
         write(1, 2);
-        String second = Places.segment(disk, 1);
+        String second = JournalFiles.segment(disk, 1);
         disk.put(Manifest.FILE, old);
-        isDamaged(second, 0, "MANIFEST is an old copy");
+        assertCorruption(second, 0, "MANIFEST is an old copy");
     }
 
     @Test
     void trimmed_and_preallocated_segments_are_not_reported_as_corruption() throws Exception {
         write(1, 6);
-        work();
+        runBackgroundTasks();
         trim(1, 4);
-        assertThat(look().of("other")).filteredOn(line -> line.contains(".log")).hasSize(3);
-        assertThat(look().of("damage")).isEmpty();
+        assertThat(inspectDisk().of("other"))
+                .filteredOn(line -> line.contains(".log"))
+                .hasSize(3);
+        assertThat(inspectDisk().of("damage")).isEmpty();
     }
 
     @Test
     void an_unusable_segment_is_reported_and_the_other_segments_are_still_listed() throws Exception {
         write(1, 5);
-        String second = Places.segment(disk, 1);
+        String second = JournalFiles.segment(disk, 1);
         disk.bytes(second)[20] ^= 1;
-        isDamaged(second, 0, "one of the two copies");
+        assertCorruption(second, 0, "one of the two copies");
         disk.bytes(second)[SegmentHeader.COPY_BYTES + 20] ^= 1;
-        isDamaged(second, 0, "both copies");
-        disk.put(second, disk.bytes(Places.segment(disk, 0)).clone());
-        isDamaged(second, 0, "its header names another");
+        assertCorruption(second, 0, "both copies");
+        disk.put(second, disk.bytes(JournalFiles.segment(disk, 0)).clone());
+        assertCorruption(second, 0, "its header names another");
         laterFormat(disk.bytes(second));
-        isDamaged(second, 0, "format 9");
+        assertCorruption(second, 0, "format 9");
         disk.remove(second);
-        isDamaged(second, 0, "missing");
-        assertThat(look().of("record")).containsExactly("record 1 1", "record 1 2", "record 1 5");
+        assertCorruption(second, 0, "missing");
+        assertThat(inspectDisk().of("record")).containsExactly("record 1 1", "record 1 2", "record 1 5");
     }
 
     private static void laterFormat(byte[] segment) {
@@ -221,55 +233,55 @@ class InspectionTest extends SmallSegments {
     @Test
     void a_tail_copy_that_is_not_yet_renamed_is_read_as_its_segment() throws Exception {
         write(1, 1);
-        String only = Places.segment(disk, 0);
-        List<String> before = look().lines;
+        String only = JournalFiles.segment(disk, 0);
+        List<String> before = inspectDisk().lines;
         disk.rename(only, TailCopy.unfinished(only));
-        assertThat(look().lines).isEqualTo(before);
+        assertThat(inspectDisk().lines).isEqualTo(before);
     }
 
     @Test
     void the_end_of_a_sealed_segment_must_match_the_header_of_the_next_segment() throws Exception {
         write(1, 3);
-        String first = Places.segment(disk, 0);
-        String second = Places.segment(disk, 1);
-        int end = Places.batch(disk, first, 3);
-        assertThat(look().of("damage")).isEmpty();
-        assertThat(look().of("end")).hasSize(2).startsWith(line("end", first, end, 0));
-        SegmentHeader header = Places.header(disk, second);
-        Places.mislead(disk, second, header.previousSegment(), header.previousCrc() + 1);
-        isDamaged(first, end, "not the one that the next segment names");
+        String first = JournalFiles.segment(disk, 0);
+        String second = JournalFiles.segment(disk, 1);
+        int end = JournalFiles.batch(disk, first, 3);
+        assertThat(inspectDisk().of("damage")).isEmpty();
+        assertThat(inspectDisk().of("end")).hasSize(2).startsWith(line("end", first, end, 0));
+        SegmentHeader header = JournalFiles.header(disk, second);
+        JournalFiles.rewritePredecessor(disk, second, header.previousSegment(), header.previousCrc() + 1);
+        assertCorruption(first, end, "not the one that the next segment names");
     }
 
     @Test
     void a_bad_record_below_a_mark_is_corruption_and_later_records_are_still_listed() throws Exception {
         write(1, 2);
-        String only = Places.segment(disk, 0);
-        int record = Places.record(disk, only, 1);
-        Places.damage(disk, only, record);
-        isDamaged(only, record, "though it was durable");
-        assertThat(look().of("record")).containsExactly("record 1 2");
+        String only = JournalFiles.segment(disk, 0);
+        int record = JournalFiles.record(disk, only, 1);
+        JournalFiles.damage(disk, only, record);
+        assertCorruption(only, record, "though it was durable");
+        assertThat(inspectDisk().of("record")).containsExactly("record 1 2");
     }
 
     @Test
     void corruption_in_the_last_batch_of_a_sealed_segment_is_reported_once() throws Exception {
         write(1, 3);
-        String first = Places.segment(disk, 0);
-        int record = Places.record(disk, first, 2);
-        Places.damage(disk, first, record);
-        isDamaged(first, record, "though it was durable");
-        assertThat(look().of("end")).startsWith(line("end", first, Places.batch(disk, first, 3), 0));
+        String first = JournalFiles.segment(disk, 0);
+        int record = JournalFiles.record(disk, first, 2);
+        JournalFiles.damage(disk, first, record);
+        assertCorruption(first, record, "though it was durable");
+        assertThat(inspectDisk().of("end")).startsWith(line("end", first, JournalFiles.batch(disk, first, 3), 0));
     }
 
     @Test
     void a_bad_record_above_all_marks_makes_its_entire_batch_a_torn_tail() throws Exception {
         write(1, 2);
-        String only = Places.segment(disk, 0);
-        int start = Places.batch(disk, only, 2);
-        String end = line("end", only, start, Places.batch(disk, only, 3) - start);
-        for (int place : new int[] {Places.record(disk, only, 2), start}) {
-            Places.damage(disk, only, place);
-            assertThat(look().of("damage")).isEmpty();
-            assertThat(look().of("end")).containsExactly(end);
+        String only = JournalFiles.segment(disk, 0);
+        int start = JournalFiles.batch(disk, only, 2);
+        String end = line("end", only, start, JournalFiles.batch(disk, only, 3) - start);
+        for (int place : new int[] {JournalFiles.record(disk, only, 2), start}) {
+            JournalFiles.damage(disk, only, place);
+            assertThat(inspectDisk().of("damage")).isEmpty();
+            assertThat(inspectDisk().of("end")).containsExactly(end);
         }
     }
 
@@ -278,45 +290,47 @@ class InspectionTest extends SmallSegments {
         write(1, 1);
         storage.trim(1, 0, storage.durablePosition(), 0); // The mark in the manifest covers all records so far.
         write(1, 1);
-        String only = Places.segment(disk, 0);
-        Places.damage(disk, only, Places.batch(disk, only, 2));
-        assertThat(look().of("damage")).isEmpty();
+        String only = JournalFiles.segment(disk, 0);
+        JournalFiles.damage(disk, only, JournalFiles.batch(disk, only, 2));
+        assertThat(inspectDisk().of("damage")).isEmpty();
     }
 
     @Test
     void old_bytes_after_the_records_of_a_reused_segment_are_not_a_torn_tail() throws Exception {
         write(1, 3);
         trim(1, 2);
-        work();
+        runBackgroundTasks();
         write(1, 3);
         trim(1, 6);
-        work();
+        runBackgroundTasks();
         String last = "";
-        while (last.isEmpty() || !Places.header(disk, last).usedBefore()) {
+        while (last.isEmpty() || !JournalFiles.header(disk, last).usedBefore()) {
             write(1, 1);
-            last = Places.segment(disk, Places.manifest(disk).segments().size() - 1);
+            last = JournalFiles.segment(
+                    disk, JournalFiles.manifest(disk).segments().size() - 1);
         }
-        assertThat(look().of("damage")).isEmpty();
-        assertThat(look().of("end")).endsWith(line("end", last, Places.batch(disk, last, 1), 0));
+        assertThat(inspectDisk().of("damage")).isEmpty();
+        assertThat(inspectDisk().of("end")).endsWith(line("end", last, JournalFiles.batch(disk, last, 1), 0));
     }
 
     @Test
     void a_truncated_segment_is_reported_with_its_expected_size() throws Exception {
-        String only = Places.segment(disk, 0);
-        int end = Places.batch(disk, only, 1);
-        Places.cut(disk, only, end + 3);
-        isDamaged(only, end + 3, "should have " + Fixture.SEGMENT_BYTES);
-        assertThat(look().of("end")).containsExactly(line("end", only, end, 8));
+        String only = JournalFiles.segment(disk, 0);
+        int end = JournalFiles.batch(disk, only, 1);
+        JournalFiles.cut(disk, only, end + 3);
+        assertCorruption(only, end + 3, "should have " + Fixture.SEGMENT_BYTES);
+        assertThat(inspectDisk().of("end")).containsExactly(line("end", only, end, 8));
     }
 
     @Test
     void a_truncated_snapshot_is_corruption_unless_it_was_dismissed() throws Exception {
         String file = snapshot(100);
-        Places.cut(disk, file, 70);
-        isDamaged(file, 0, file);
+        JournalFiles.cut(disk, file, 70);
+        assertCorruption(file, 0, file);
         disk.rename(file, file + ".dismissed");
-        assertThat(look().of("damage")).isEmpty();
-        assertThat(look().of("other")).containsExactly("other RESERVE 81920", line("other", file + ".dismissed", 70));
+        assertThat(inspectDisk().of("damage")).isEmpty();
+        assertThat(inspectDisk().of("other"))
+                .containsExactly("other RESERVE 81920", line("other", file + ".dismissed", 70));
     }
 
     @Test
@@ -328,15 +342,15 @@ class InspectionTest extends SmallSegments {
         Fixture.start(storage);
         write(1, 1);
         String file = snapshot(100);
-        assertThat(look().of("encrypted")).contains(line("encrypted", file, "2026"));
+        assertThat(inspectDisk().of("encrypted")).contains(line("encrypted", file, "2026"));
 
-        String only = Places.segment(disk, 0);
-        Places.forge(disk, only, 1);
-        Told told = new Told();
-        assertThat(FileStorage.inspect(disk, keys, told)).isTrue();
-        assertThat(told.of("damage"))
+        String only = JournalFiles.segment(disk, 0);
+        JournalFiles.forge(disk, only, 1);
+        RecordingVisitor visitor = new RecordingVisitor();
+        assertThat(FileStorage.inspect(disk, keys, visitor)).isTrue();
+        assertThat(visitor.of("damage"))
                 .singleElement()
                 .asString()
-                .contains(line(only, Places.record(disk, only, 1)), "does not have the key");
+                .contains(line(only, JournalFiles.record(disk, only, 1)), "does not have the key");
     }
 }

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Stored;
-import dev.multipaxos.storage.MemoryDisk.Survivors;
+import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.directory.MemoryDisk.Survivors;
+import dev.multipaxos.storage.format.JournalFiles;
+import dev.multipaxos.storage.format.RecordLayout;
+import dev.multipaxos.storage.format.SegmentHeader;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -38,7 +42,7 @@ class JournalEndTest {
                 position = storage.durablePosition();
             }
         }
-        assertThat(Places.manifest(disk).segments()).hasSize(1);
+        assertThat(JournalFiles.manifest(disk).segments()).hasSize(1);
     }
 
     @Test
@@ -52,7 +56,7 @@ class JournalEndTest {
             assertThatThrownBy(storage::sync).isInstanceOf(StorageException.class);
         }
         assertThat(Fixture.contents(disk)).isEmpty();
-        assertThat(Places.manifest(disk).segments()).hasSize(2);
+        assertThat(JournalFiles.manifest(disk).segments()).hasSize(2);
     }
 
     @Test

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Lost;
 import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.crypto.Keys;
+import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.format.JournalFiles;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -13,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests what a read of old slots returns, where it stops, and how it reports corruption. */
 class JournalReaderTest extends SmallSegments {
-    private Fixture.Patient reader = new Fixture.Patient();
+    private Fixture.TolerantVisitor reader = new Fixture.TolerantVisitor();
 
     private void batch(int bytes, long... slots) throws StorageException {
         for (long one : slots) {
@@ -23,7 +26,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     private long read(long from, long to, long maxBytes) throws StorageException {
-        reader = new Fixture.Patient();
+        reader = new Fixture.TolerantVisitor();
         return storage.read(1, from, to, maxBytes, reader);
     }
 
@@ -96,10 +99,10 @@ class JournalReaderTest extends SmallSegments {
     void a_loss_found_at_startup_at_the_end_of_a_segment_is_reported_to_readers() throws Exception {
         write(1, 5);
         storage.close();
-        String first = Places.segment(disk, 0);
-        Places.damage(disk, first, Places.batch(disk, first, 2));
+        String first = JournalFiles.segment(disk, 0);
+        JournalFiles.damage(disk, first, JournalFiles.batch(disk, first, 2));
         storage = fresh();
-        Fixture.startPatiently(storage);
+        Fixture.startToleratingCorruption(storage);
         assertThat(read(2, 3, Long.MAX_VALUE)).isEqualTo(3);
         assertThat(reader.lost).containsExactly(new Lost(1, 2, 2, 0, 0));
         assertThat(slots()).containsExactly(3L);
@@ -115,7 +118,7 @@ class JournalReaderTest extends SmallSegments {
             } catch (StorageException e) {
                 throw new AssertionError(e);
             }
-            work();
+            runBackgroundTasks();
         };
         assertThat(read(1, 2, Long.MAX_VALUE)).isZero();
         assertThat(reader.lost).isEmpty();
@@ -128,9 +131,9 @@ class JournalReaderTest extends SmallSegments {
         storage = fresh().withKeys(new Keys("2026"));
         Fixture.start(storage);
         batch(100, 1);
-        String segment = Places.segment(disk, 0);
-        Places.forge(disk, segment, 1);
+        String segment = JournalFiles.segment(disk, 0);
+        JournalFiles.forge(disk, segment, 1);
         assertThatThrownBy(() -> storage.read(1, 1, 1, 1, (group, kind, from, to, body) -> {}))
-                .hasMessageContaining(segment + ": offset " + Places.record(disk, segment, 1));
+                .hasMessageContaining(segment + ": offset " + JournalFiles.record(disk, segment, 1));
     }
 }

@@ -10,8 +10,13 @@ import dev.multipaxos.spi.DiskSpace.Level;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Stored;
-import dev.multipaxos.storage.MemoryDisk.Survivors;
+import dev.multipaxos.storage.crypto.Keys;
+import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.directory.MemoryDisk.Survivors;
 import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.io.RedundantFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -140,7 +145,7 @@ class JournalTest {
         storage.idle();
         storage.close();
         Fixture.start(storage);
-        CopiedFile file = new CopiedFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT);
+        RedundantFile file = new RedundantFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT);
         assertThat(Manifest.decode(file.read()).durable()).isGreaterThanOrEqualTo(end);
     }
 

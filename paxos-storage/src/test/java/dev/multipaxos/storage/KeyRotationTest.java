@@ -8,6 +8,8 @@ import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.crypto.Keys;
+import dev.multipaxos.storage.directory.MemoryDisk;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -130,11 +132,11 @@ class KeyRotationTest {
             assertThat(storage.encryption().problem()).contains("a different key");
 
             keys.keys.put("2025", old);
-            keys.trouble = new IOException("the vault does not respond");
+            keys.failure = new IOException("the vault does not respond");
             assertThatThrownBy(storage::reloadKeys).isInstanceOf(StorageException.class);
             assertThat(storage.encryption().problem()).endsWith("the vault does not respond");
 
-            keys.trouble = null;
+            keys.failure = null;
             storage.reloadKeys();
             assertThat(storage.encryption().problem()).isEmpty();
         }

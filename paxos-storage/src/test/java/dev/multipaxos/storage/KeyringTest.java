@@ -8,7 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.crypto.Encryption;
+import dev.multipaxos.storage.crypto.Keyring;
+import dev.multipaxos.storage.crypto.Keys;
+import dev.multipaxos.storage.directory.MemoryDisk;
 import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.inspect.DirectoryVisitor;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -25,7 +30,7 @@ class KeyringTest {
     private final Queue<Runnable> background = new ArrayDeque<>();
     private final Keyring keyring = new Keyring(keys, "directory", background::add);
 
-    private void work() {
+    private void runBackgroundTasks() {
         while (!background.isEmpty()) {
             background.remove().run();
         }
@@ -83,7 +88,7 @@ class KeyringTest {
     @Test
     void no_second_key_request_is_made_while_one_is_pending() {
         for (int i = 0; i < 3; i++) {
-            keyring.askAgain();
+            keyring.reloadInBackground();
             assertThat(background).hasSize(1);
         }
     }
@@ -94,11 +99,11 @@ class KeyringTest {
                 .withSegmentBytes(SEGMENT_BYTES)
                 .withKeys(keys)) {
             Fixture.start(storage);
-            work();
+            runBackgroundTasks();
             keys.add("2026", 7);
             Stored.of(1, 1, 5_000).appendTo(storage);
             storage.sync();
-            work();
+            runBackgroundTasks();
             String next = disk.spares().get(0);
             Stored.of(1, 2, 5_000).appendTo(storage);
             assertThat(requireNonNull(header(next).keys().own()).keyId()).isEqualTo("2026");
@@ -121,7 +126,7 @@ class KeyringTest {
     void a_short_or_unavailable_key_is_rejected_with_a_clear_message() {
         keys.keys.put("2025", new SecretKeySpec(new byte[16], "AES"));
         assertThatThrownBy(keyring::choose).hasMessageContaining("key '2025' has 16 bytes, and must have 32");
-        keys.trouble = new IOException("the vault does not answer");
+        keys.failure = new IOException("the vault does not answer");
         assertThatThrownBy(keyring::choose).hasMessageContaining("for new files: the vault does not answer.");
     }
 

@@ -8,8 +8,9 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.Identity;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Stored;
-import dev.multipaxos.storage.MemoryDisk.PowerLoss;
-import dev.multipaxos.storage.MemoryDisk.Survivors;
+import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.directory.MemoryDisk.PowerLoss;
+import dev.multipaxos.storage.directory.MemoryDisk.Survivors;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -48,7 +49,7 @@ class ManyCrashesTest {
                 disk.writeBytesMax = random.nextBoolean() ? Integer.MAX_VALUE : 512 * (1 + random.nextInt(4));
                 disk.powerFailsAt = disk.operations + random.nextInt(random.nextBoolean() ? 30 : 250);
                 try {
-                    live();
+                    startAndWrite();
                 } catch (PowerLoss | StorageException e) {
                     assertThat(disk.operations).as("%s: %s", what, e).isGreaterThan(disk.powerFailsAt);
                 }
@@ -59,10 +60,10 @@ class ManyCrashesTest {
                     disk = disk.afterPowerLoss(survivors[random.nextInt(survivors.length)], random);
                 }
             }
-            live();
+            startAndWrite();
         }
 
-        private void live() throws StorageException {
+        private void startAndWrite() throws StorageException {
             FileStorage storage = Fixture.on(disk);
             Identity identity = storage.open(NODE, FOUNDING);
             assertThat(identity.bootCount()).as(what).isGreaterThan(bootCount);

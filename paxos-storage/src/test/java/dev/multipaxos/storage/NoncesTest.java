@@ -5,7 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.crypto.ContentCipher;
+import dev.multipaxos.storage.crypto.Encryption;
+import dev.multipaxos.storage.crypto.Keyring;
+import dev.multipaxos.storage.crypto.Keys;
+import dev.multipaxos.storage.directory.MemoryDisk;
 import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.ChainedCrc;
+import dev.multipaxos.storage.format.IdentityFile;
+import dev.multipaxos.storage.format.RecordLayout;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.format.SegmentScan;
+import dev.multipaxos.storage.format.SnapshotLayout;
+import dev.multipaxos.storage.format.SnapshotName;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -40,8 +53,8 @@ class NoncesTest {
         for (int life = 0; life < 60; life++) {
             int which = random.nextInt(disks.size());
             MemoryDisk disk = disks.get(which);
-            live(disk, random);
-            again += look(disk);
+            startAndWrite(disk, random);
+            again += scanDisk(disk);
             MemoryDisk next =
                     random.nextBoolean() ? disk.copy() : disk.afterPowerLoss(MemoryDisk.Survivors.ANYTHING, random);
             if (disks.size() < 4) {
@@ -57,7 +70,7 @@ class NoncesTest {
     /**
      * Runs a storage that may trim its journal and reuse files. Most runs are killed; the others are closed cleanly.
      */
-    private void live(MemoryDisk disk, SplittableRandom random) throws StorageException {
+    private void startAndWrite(MemoryDisk disk, SplittableRandom random) throws StorageException {
         keys.current = random.nextInt(5) == 0 ? null : random.nextBoolean() ? "2025" : "2026";
         FileStorage storage = Fixture.on(disk).withKeys(keys);
         Fixture.start(storage);
@@ -80,7 +93,7 @@ class NoncesTest {
     }
 
     /** {@return the number of ciphertexts on the disk that were seen before} */
-    private int look(MemoryDisk disk) throws IOException {
+    private int scanDisk(MemoryDisk disk) throws IOException {
         int again = 0;
         for (String name : disk.list()) {
             try (DiskFile file = disk.open(name, false)) {
@@ -98,8 +111,8 @@ class NoncesTest {
     }
 
     private int records(MemoryDisk disk, Segment segment, DiskFile file) throws IOException {
-        Chain chain = new Chain(segment.header.cluster(), segment.header.storageId());
-        SegmentScan scan = new SegmentScan(disk, segment, file, chain);
+        ChainedCrc chainedCrc = new ChainedCrc(segment.header.cluster(), segment.header.storageId());
+        SegmentScan scan = new SegmentScan(disk, segment, file, chainedCrc);
         int again = 0;
         int crc = segment.header.previousCrc();
         for (long at = SegmentHeader.BYTES; scan.moveTo(at, segment.header.bytes(), crc); at = scan.next()) {
@@ -115,7 +128,7 @@ class NoncesTest {
     }
 
     private int chunks(MemoryDisk disk, SnapshotName name) throws IOException {
-        long cluster = Owner.cluster(Fixture.FOUNDING);
+        long cluster = IdentityFile.cluster(Fixture.FOUNDING);
         Encryption how = Objects.requireNonNull(SnapshotLayout.ofHeader(disk, name, cluster))
                 .encryption();
         if (how == null) {

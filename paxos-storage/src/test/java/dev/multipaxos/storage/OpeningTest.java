@@ -9,7 +9,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.Fixture.Stored;
-import dev.multipaxos.storage.MemoryDisk.Survivors;
+import dev.multipaxos.storage.crypto.Keys;
+import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.directory.MemoryDisk.Survivors;
+import dev.multipaxos.storage.format.IdentityFile;
+import dev.multipaxos.storage.format.Manifest;
 import dev.multipaxos.storage.inspect.DirectoryVisitor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,7 +54,7 @@ class OpeningTest {
         Runnable beforeTheIdentity = () -> left.add(disk.copy());
         disk.beforeNextRename = () -> disk.beforeNextRename = beforeTheIdentity;
         storage.open(NODE, FOUNDING);
-        assertThat(left.get(0).list()).contains(Manifest.FILE).doesNotContain(Owner.FILE);
+        assertThat(left.get(0).list()).contains(Manifest.FILE).doesNotContain(IdentityFile.FILE);
         assertThat(Fixture.contents(left.get(0))).isEmpty();
     }
 

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Stored;
-import dev.multipaxos.storage.MemoryDisk.PowerLoss;
-import dev.multipaxos.storage.MemoryDisk.Survivors;
+import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.directory.MemoryDisk.PowerLoss;
+import dev.multipaxos.storage.directory.MemoryDisk.Survivors;
+import dev.multipaxos.storage.format.RecordLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -177,14 +179,14 @@ class PowerLossTest {
 
         void run(MemoryDisk disk) {
             try {
-                life(disk, records / 2);
-                life(disk, records);
+                startAndWrite(disk, records / 2);
+                startAndWrite(disk, records);
             } catch (PowerLoss | StorageException e) {
                 assertThat(disk.operations).as("%s", e).isGreaterThan(disk.powerFailsAt);
             }
         }
 
-        private void life(MemoryDisk disk, int upTo) throws StorageException {
+        private void startAndWrite(MemoryDisk disk, int upTo) throws StorageException {
             FileStorage storage = Fixture.on(disk);
             Fixture.start(storage);
             while (appended.size() < upTo) {

@@ -10,6 +10,7 @@ import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.storage.Fixture.Stored;
 import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.disk.FileSystemDisk;
+import dev.multipaxos.storage.format.Segment;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** An in-memory directory that records all changes in order, for {@link CrashStates}. */
-final class RecordedDisk implements Disk {
+public final class RecordedDisk implements Disk {
 
     /** The content of a file, independent of its name. */
     static final class Content {
@@ -29,7 +29,7 @@ final class RecordedDisk implements Disk {
     }
 
     /** A disk operation of the storage. */
-    sealed interface Operation {}
+    public sealed interface Operation {}
 
     /** An operation on file names. It is not durable until the next {@link SyncDirectory}. */
     sealed interface NameChange extends Operation {
@@ -72,9 +72,9 @@ final class RecordedDisk implements Disk {
 
     record Truncate(Content content, int size) implements Operation {}
 
-    record Force(Content content) implements Operation {}
+    public record Force(Content content) implements Operation {}
 
-    record SyncDirectory() implements Operation {}
+    public record SyncDirectory() implements Operation {}
 
     private final SortedMap<String, Content> names = new TreeMap<>();
     private final Map<String, Content> firstNames;
@@ -83,39 +83,39 @@ final class RecordedDisk implements Disk {
     private boolean locked;
     private long capacity = Long.MAX_VALUE;
 
-    RecordedDisk(Map<String, byte[]> files) {
+    public RecordedDisk(Map<String, byte[]> files) {
         files.forEach((name, bytes) -> names.put(name, new Content(bytes)));
         firstNames = Map.copyOf(names);
     }
 
     /** {@return the files that existed before the first operation} */
-    Map<String, Content> firstNames() {
+    public Map<String, Content> firstNames() {
         return firstNames;
     }
 
-    List<Operation> operations() {
+    public List<Operation> operations() {
         return operations;
     }
 
     /** {@return copies of the current files} */
-    SortedMap<String, byte[]> files() {
+    public SortedMap<String, byte[]> files() {
         SortedMap<String, byte[]> files = new TreeMap<>();
         names.forEach((name, content) -> files.put(name, content.now.clone()));
         return files;
     }
 
     /** Limits the total size of all files. */
-    void limit(long bytes) {
+    public void limit(long bytes) {
         capacity = bytes;
     }
 
     /** {@return the total size of all files} */
-    long used() {
+    public long used() {
         return names.values().stream().mapToLong(content -> content.now.length).sum();
     }
 
     /** Stops recording operations of one kind, so that they succeed but have no durable effect. */
-    void leaveOut(Class<? extends Operation> kind) {
+    public void leaveOut(Class<? extends Operation> kind) {
         leftOut = kind;
     }
 
@@ -126,7 +126,7 @@ final class RecordedDisk implements Disk {
     }
 
     /** Releases the lock, as the exit of the process would. */
-    void processEnds() {
+    public void processEnds() {
         locked = false;
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.spi.DiskSpace.Level;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.directory.MemoryDisk;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -12,13 +13,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Base class for tests with a few records per segment. Background tasks run only when the test runs them. */
-abstract class SmallSegments {
-    MemoryDisk disk = new MemoryDisk();
-    final Queue<Runnable> background = new ArrayDeque<>();
-    FileStorage storage = fresh();
-    long slot;
+public abstract class SmallSegments {
+    public MemoryDisk disk = new MemoryDisk();
+    public final Queue<Runnable> background = new ArrayDeque<>();
+    public FileStorage storage = fresh();
+    public long slot;
 
-    FileStorage fresh() {
+    public FileStorage fresh() {
         return FileStorage.on(disk, background::add, disk.ids::nextLong).withSegmentBytes(Fixture.SEGMENT_BYTES);
     }
 
@@ -33,18 +34,18 @@ abstract class SmallSegments {
     }
 
     /** Appends and syncs records of 3,000 bytes. Two of them fit into a segment. */
-    void write(int group, int records) throws Exception {
+    public void write(int group, int records) throws Exception {
         for (int i = 0; i < records; i++) {
             Stored.of(group, ++slot, 3_000).appendTo(storage);
             storage.sync();
         }
     }
 
-    void trim(int group, long upTo) throws StorageException {
+    public void trim(int group, long upTo) throws StorageException {
         storage.trim(group, upTo, storage.durablePosition(), 0);
     }
 
-    void work() {
+    public void runBackgroundTasks() {
         for (Runnable next = background.poll(); next != null; next = background.poll()) {
             next.run();
         }

@@ -14,6 +14,7 @@ import dev.multipaxos.storage.Fixture.Stored;
 import dev.multipaxos.storage.RecordedDisk.Force;
 import dev.multipaxos.storage.RecordedDisk.Operation;
 import dev.multipaxos.storage.RecordedDisk.SyncDirectory;
+import dev.multipaxos.storage.crypto.Keys;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;

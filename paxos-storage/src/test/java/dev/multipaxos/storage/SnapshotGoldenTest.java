@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.disk.FileSystemDisk;
+import dev.multipaxos.storage.format.SnapshotLayout;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,16 +6,17 @@ import java.io.ByteArrayOutputStream;
 import java.util.SplittableRandom;
 
 /** Helpers that write and read test snapshots. */
-final class Snapshots {
+public final class Snapshots {
     private Snapshots() {}
 
-    static byte[] content(long slot, int bytes) {
+    public static byte[] content(long slot, int bytes) {
         byte[] content = new byte[bytes];
         new SplittableRandom(slot).nextBytes(content);
         return content;
     }
 
-    static SnapshotStore.Id commit(FileStorage storage, int group, long slot, byte[] content) throws StorageException {
+    public static SnapshotStore.Id commit(FileStorage storage, int group, long slot, byte[] content)
+            throws StorageException {
         try (SnapshotStore.Writer writer = storage.snapshots().create(group, slot)) {
             int half = content.length / 2;
             writer.write(content, 0, half);
@@ -25,7 +26,7 @@ final class Snapshots {
     }
 
     /** {@return the entire verified content of a snapshot} */
-    static byte[] read(FileStorage storage, SnapshotStore.Id id) throws StorageException {
+    public static byte[] read(FileStorage storage, SnapshotStore.Id id) throws StorageException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         try (SnapshotStore.Reader reader = storage.snapshots().open(id)) {
             if (reader == null) {

@@ -7,6 +7,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.format.JournalFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Tests which segments are retained when several groups are trimmed together, or one group repeatedly. */
 class TrimGroupsTest extends SmallSegments {
     private long start(int segment) throws IOException {
-        return Places.header(disk, Places.segment(disk, segment)).logicalStart();
+        return JournalFiles.header(disk, JournalFiles.segment(disk, segment)).logicalStart();
     }
 
     private List<Long> slots(int group) throws StorageException {

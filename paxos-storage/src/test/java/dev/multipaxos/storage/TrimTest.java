@@ -9,6 +9,10 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.io.RedundantFile;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,7 +27,7 @@ class TrimTest extends SmallSegments {
         trim(1, 100);
         assertThat(disk.journals()).containsAll(before);
 
-        work();
+        runBackgroundTasks();
         assertThat(disk.journals().stream().filter(before::contains)).hasSize(1);
         assertThat(restart()).isEqualTo(List.of(Stored.of(1, 7, 3_000)));
         assertThat(storage.trimmedUpTo(1)).isEqualTo(100);
@@ -73,7 +77,7 @@ class TrimTest extends SmallSegments {
         write(1, 13); // seven segments; three of the six trimmed ones are reused
         disk.deletesFail = true;
         trim(1, 100);
-        work();
+        runBackgroundTasks();
         List<String> left = disk.journals();
         assertThat(left).hasSizeGreaterThanOrEqualTo(4);
         write(1, 1);
@@ -90,7 +94,7 @@ class TrimTest extends SmallSegments {
     void a_segment_that_the_manifest_omits_is_deleted_if_older_and_fails_the_start_if_newer() throws Exception {
         write(1, 5);
         trim(1, 2); // one segment
-        work();
+        runBackgroundTasks();
         storage.close();
         MemoryDisk old = disk.copy();
         storage = fresh();
@@ -121,7 +125,7 @@ class TrimTest extends SmallSegments {
         write(1, 5);
         trim(1, 2);
         storage.close();
-        CopiedFile.Content content = new CopiedFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).read();
+        RedundantFile.Content content = new RedundantFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).read();
         Manifest manifest = Manifest.decode(content);
         Manifest wrong = new Manifest(
                 manifest.sequence(),
@@ -131,7 +135,7 @@ class TrimTest extends SmallSegments {
                 manifest.segments(),
                 manifest.start() - 8,
                 manifest.trims());
-        new CopiedFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).write(wrong.encode());
+        new RedundantFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).write(wrong.encode());
         assertThatThrownBy(() -> Fixture.contents(disk)).hasMessageContaining("does not follow");
     }
 
@@ -197,7 +201,7 @@ class TrimTest extends SmallSegments {
         Fixture.start(storage);
         write(1, 1);
         trim(1, 0);
-        work();
+        runBackgroundTasks();
         storage.close();
         assertThat(young.journals()).hasSize(1);
         assertThat(Fixture.contents(young)).hasSize(1);
@@ -212,7 +216,7 @@ class TrimTest extends SmallSegments {
         almostFull();
         int open = disk.openFiles;
         trim(1, 6);
-        work();
+        runBackgroundTasks();
         List<Long> found = new ArrayList<>();
         storage.read(1, 1, 9, Long.MAX_VALUE, (group, kind, from, to, body) -> found.add(from));
         assertThat(found).containsExactly(7L, 8L, 9L);
@@ -229,9 +233,9 @@ class TrimTest extends SmallSegments {
             } catch (StorageException e) {
                 throw new AssertionError(e);
             }
-            work();
+            runBackgroundTasks();
         };
-        Fixture.Patient reader = new Fixture.Patient();
+        Fixture.TolerantVisitor reader = new Fixture.TolerantVisitor();
         storage.read(1, 1, 9, Long.MAX_VALUE, reader);
         assertThat(reader.lost).isEmpty();
         assertThat(reader.found).extracting(Stored::slotFrom).containsExactly(3L, 4L, 5L, 6L, 7L, 8L, 9L);
@@ -242,7 +246,7 @@ class TrimTest extends SmallSegments {
         for (int round = 0; round < 50; round++) {
             write(1, 4);
             trim(1, slot);
-            work();
+            runBackgroundTasks();
             assertThat(disk.journals()).hasSizeLessThanOrEqualTo(5);
         }
         assertThat(storage.read(
@@ -260,7 +264,7 @@ class TrimTest extends SmallSegments {
         List<String> before = disk.journals();
         disk.forcesFailFrom = disk.forces;
         assertThatThrownBy(() -> trim(1, 100)).isInstanceOf(StorageException.class);
-        work();
+        runBackgroundTasks();
         assertThat(disk.journals()).containsAll(before);
         assertThatThrownBy(storage::sync).isInstanceOf(StorageException.class);
     }

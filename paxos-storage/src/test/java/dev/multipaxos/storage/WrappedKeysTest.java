@@ -52,7 +52,7 @@ class WrappedKeysTest {
 
     private static final Stored RECORD = Stored.of(1, 1, 300);
 
-    private static void live(FileStorage large, List<Stored> expected) throws IOException {
+    private static void startAndCheck(FileStorage large, List<Stored> expected) throws IOException {
         try (FileStorage storage = large.withSegmentBytes(Fixture.SEGMENT_BYTES)) {
             assertThat(Fixture.start(storage)).isEqualTo(expected);
             if (expected.isEmpty()) {
@@ -69,7 +69,7 @@ class WrappedKeysTest {
         Files.writeString(keyFile, "2026 " + Base64.getEncoder().encodeToString(new byte[32]));
         for (List<Stored> expected : List.of(List.<Stored>of(), List.of(RECORD))) {
             FileStorage storage = FileStorage.at(directory, StorageKeys.file(keyFile));
-            live(storage, expected);
+            startAndCheck(storage, expected);
         }
     }
 
@@ -118,17 +118,17 @@ class WrappedKeysTest {
         }
         service.over.countDown();
         assertThat(service.holdsUpTheProcess).isFalse();
-        live(FileStorage.at(temp, service), written);
+        startAndCheck(FileStorage.at(temp, service), written);
     }
 
     @Test
     void keys_can_be_wrapped_by_a_service(@TempDir Path temp) throws Exception {
         KeyService service = new KeyService();
         String first = Base64.getEncoder().encodeToString(service.wrap(new byte[32]));
-        live(FileStorage.at(temp, new WrappedKeys(service, first)), List.of());
+        startAndCheck(FileStorage.at(temp, new WrappedKeys(service, first)), List.of());
         byte[] another = new byte[32];
         another[0] = 1;
         String second = Base64.getEncoder().encodeToString(service.wrap(another));
-        live(FileStorage.at(temp, new WrappedKeys(service, second)), List.of(RECORD));
+        startAndCheck(FileStorage.at(temp, new WrappedKeys(service, second)), List.of(RECORD));
     }
 }

@@ -20,13 +20,13 @@ final class LocalQuestion {
     private final Bytes hello;
     private final Bytes question;
     private final Answer answer;
-    private final long askedNanos = System.nanoTime();
+    private final long startNanos = System.nanoTime();
 
     private @Nullable LocalTransport target; // null until connected
     private long connection;
-    private boolean over;
+    private boolean finished;
     private volatile @Nullable Bytes frame; // the first response frame; written by the target's thread
-    private volatile boolean hungUp; // written by the target's thread
+    private volatile boolean closedByTarget; // written by the target's thread
 
     /**
      * Creates a request without sending it.
@@ -44,47 +44,47 @@ final class LocalQuestion {
     }
 
     /** Advances the request if possible. Returns whether it has finished and the callback was notified. */
-    boolean look() {
-        LocalTransport dialled = target;
-        if (dialled == null) {
-            dial();
-            return over;
+    boolean poll() {
+        LocalTransport connectedTo = target;
+        if (connectedTo == null) {
+            connect();
+            return finished;
         }
         // Check this first, so that a frame sent before the close is not missed.
-        boolean gone = hungUp || network.find(to) != dialled;
+        boolean gone = closedByTarget || network.find(to) != connectedTo;
         Bytes arrived = frame;
         if (arrived != null) {
-            over = true;
-            dialled.clientLeft(connection);
+            finished = true;
+            connectedTo.clientLeft(connection);
             answer.answered(arrived);
         } else if (gone) {
             fail("the connection was closed before a response arrived");
-        } else if (System.nanoTime() - askedNanos > TimeUnit.SECONDS.toNanos(LIMIT_SECONDS)) {
-            dialled.clientLeft(connection);
+        } else if (System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(LIMIT_SECONDS)) {
+            connectedTo.clientLeft(connection);
             fail("no response within " + LIMIT_SECONDS + " s");
         }
-        return over;
+        return finished;
     }
 
-    private void dial() {
+    private void connect() {
         LocalTransport found = network.find(to);
         if (found == null || network.isCut(from, to)) {
             fail("unreachable: no node is listening at this address");
             return;
         }
-        Verdict verdict = found.judgeClient("local-" + from, hello);
+        Verdict verdict = found.checkClient("local-" + from, hello);
         if (verdict == null) {
             fail("the connection was closed before a response arrived");
         } else if (verdict.refusal() != null) {
             fail("connection rejected: " + verdict.refusal());
         } else {
             target = found;
-            connection = found.admitClient(this::heard, () -> hungUp = true);
+            connection = found.admitClient(this::onFrame, () -> closedByTarget = true);
             found.fromClient(connection, question);
         }
     }
 
-    private void heard(Bytes arrived) {
+    private void onFrame(Bytes arrived) {
         if (frame == null && !network.isCut(from, to)) {
             frame = arrived;
         }
@@ -92,7 +92,7 @@ final class LocalQuestion {
 
     /** Fails the request. */
     void fail(String why) {
-        over = true;
+        finished = true;
         answer.failed(address + ": " + why);
     }
 }

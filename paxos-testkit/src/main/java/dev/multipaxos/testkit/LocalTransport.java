@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /** One node's transport on a {@link LocalNetwork}. Its thread connects to peers and delivers incoming frames. */
 final class LocalTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(LocalTransport.class);
-    private static final long REDIAL_MILLIS = 5;
+    private static final long RECONNECT_MILLIS = 5;
     private static final int QUEUE_BYTES_MAX = 16 << 20;
     private static final int BULK_BYTES_MAX = 1 << 20;
     private static final int FRAME_OVERHEAD_BYTES = 64;
@@ -207,8 +207,8 @@ final class LocalTransport implements Transport {
     public void closeClient(long connection) {
         Client client = clients.remove(connection);
         if (client != null) {
-            List<Queued> saidBefore = unflushed.remove(this);
-            deliver(saidBefore == null ? List.of() : saidBefore);
+            List<Queued> queuedEarlier = unflushed.remove(this);
+            deliver(queuedEarlier == null ? List.of() : queuedEarlier);
             deliver(List.of(client.closed(), () -> receiver().onClientClosed(connection)));
         }
     }
@@ -262,7 +262,7 @@ final class LocalTransport implements Transport {
             synchronized (lock) {
                 if (arrived.isEmpty() && bulk.isEmpty() && !closed) {
                     try {
-                        lock.wait(REDIAL_MILLIS);
+                        lock.wait(RECONNECT_MILLIS);
                     } catch (InterruptedException e) {
                         return;
                     }
@@ -280,11 +280,11 @@ final class LocalTransport implements Transport {
                 unwanted.clear();
                 open.addAll(questions);
             }
-            ended.forEach(this::hangUp);
+            ended.forEach(this::dropLink);
             ended.clear();
-            peers.forEach(this::dial);
+            peers.forEach(this::ensureConnected);
             peers.clear();
-            forget(open.stream().filter(LocalQuestion::look).toList());
+            forget(open.stream().filter(LocalQuestion::poll).toList());
             open.clear();
             taken.forEach(Runnable::run);
             if (!taken.isEmpty()) {
@@ -301,23 +301,23 @@ final class LocalTransport implements Transport {
         }
     }
 
-    private void hangUp(int peer) {
+    private void dropLink(int peer) {
         links.remove(peer);
         if (connected.remove(peer) != null) {
             receiver().onPeerDisconnected(peer);
         }
     }
 
-    private void dial(int peer) {
+    private void ensureConnected(int peer) {
         LocalTransport target = network.find(peer);
         if (connected.get(peer) == target) {
             return;
         }
-        hangUp(peer);
+        dropLink(peer);
         if (target == null || network.isCut(node, peer)) {
             return;
         }
-        Verdict ours = greet(peer, target);
+        Verdict ours = handshake(peer, target);
         if (ours == null) {
             return;
         }
@@ -334,7 +334,7 @@ final class LocalTransport implements Transport {
      * Performs the handshake while neither side is closed, because a receiver must not be called after close. Returns
      * null if the peer has closed.
      */
-    private @Nullable Verdict greet(int peer, LocalTransport target) {
+    private @Nullable Verdict handshake(int peer, LocalTransport target) {
         synchronized (network) {
             if (network.find(peer) != target) {
                 return null;
@@ -369,7 +369,7 @@ final class LocalTransport implements Transport {
 
     /** Checks a client's handshake and returns the verdict, or null if this transport has closed. */
     @Nullable
-    Verdict judgeClient(String remote, Bytes hello) {
+    Verdict checkClient(String remote, Bytes hello) {
         synchronized (network) {
             return network.find(node) == this ? receiver().onHello(0, remote, hello) : null;
         }

@@ -32,7 +32,7 @@ final class MemorySnapshots implements SnapshotStore {
         Kind kind;
         int readers;
         boolean damaged;
-        boolean spoilt; // a reader has detected the corruption
+        boolean corruptionDetected; // a reader has detected the corruption
 
         @Nullable
         StorageException unread; // set after a read has failed
@@ -46,13 +46,13 @@ final class MemorySnapshots implements SnapshotStore {
             this.kind = kind;
         }
 
-        boolean isOfUse() {
-            return !spoilt && unread == null;
+        boolean isUsable() {
+            return !corruptionDetected && unread == null;
         }
     }
 
     private final List<Stored> all = new ArrayList<>(); // in the order in which they were committed
-    private long life; // counts opens; readers and writers from an earlier open are invalid
+    private long openCount; // counts opens; readers and writers from an earlier open are invalid
     private boolean open;
     private @Nullable String failure; // if set, every write fails
     private @Nullable String nextFailure; // if set, the next snapshot write fails
@@ -62,7 +62,7 @@ final class MemorySnapshots implements SnapshotStore {
 
     synchronized void open() {
         open = true;
-        life++;
+        openCount++;
         all.forEach(stored -> stored.unread = null); // Read failures must be detected again.
     }
 
@@ -101,7 +101,7 @@ final class MemorySnapshots implements SnapshotStore {
 
     /** Corrupts the newest snapshot of a group. Returns false if there is none. */
     synchronized boolean damage(int group) {
-        Stored newest = newest(stored -> stored.id.group() == group && !stored.kind.isDismissed() && stored.isOfUse());
+        Stored newest = newest(stored -> stored.id.group() == group && !stored.kind.isDismissed() && stored.isUsable());
         if (newest != null) {
             newest.damaged = true;
         }
@@ -134,18 +134,18 @@ final class MemorySnapshots implements SnapshotStore {
         if (group <= 0 || slot < 1) {
             throw new IllegalArgumentException("group " + group + " and slot " + slot + " must be positive");
         }
-        checkWritable(life);
-        return new MemoryWriter(group, slot, kind, life);
+        checkWritable(openCount);
+        return new MemoryWriter(group, slot, kind, openCount);
     }
 
     @Override
     public synchronized @Nullable Id onTrial(int group) throws StorageException {
-        checkOpen(life);
+        checkOpen(openCount);
         Stored tried = newest(stored -> stored.id.group() == group && stored.kind == Kind.ON_TRIAL);
-        return tried == null || !tried.isOfUse() || !isBeyondAllThatCount(tried) ? null : tried.id;
+        return tried == null || !tried.isUsable() || !isAfterAllVerified(tried) ? null : tried.id;
     }
 
-    private boolean isBeyondAllThatCount(Stored stored) {
+    private boolean isAfterAllVerified(Stored stored) {
         int group = stored.id.group();
         Stored counting = newest(other -> other.id.group() == group && other.kind == Kind.COUNTS);
         return counting == null || counting.id.slot() < stored.id.slot();
@@ -153,7 +153,7 @@ final class MemorySnapshots implements SnapshotStore {
 
     @Override
     public synchronized void settle(Id id) throws StorageException {
-        checkWritable(life);
+        checkWritable(openCount);
         Stored settled = newest(stored -> stored.id.equals(id) && !stored.kind.isDismissed());
         if (settled == null) {
             throw new StorageException(Code.MISSING_FILE, id + " no longer exists: use another snapshot", null);
@@ -164,7 +164,7 @@ final class MemorySnapshots implements SnapshotStore {
 
     @Override
     public synchronized boolean dismiss(Id id, boolean failed) throws StorageException {
-        checkWritable(life);
+        checkWritable(openCount);
         Stored tried = newest(stored -> stored.id.equals(id) && stored.kind == Kind.ON_TRIAL);
         if (tried != null) {
             tried.kind = failed ? Kind.FAILED : Kind.DISMISSED;
@@ -177,7 +177,7 @@ final class MemorySnapshots implements SnapshotStore {
         return all.stream()
                         .anyMatch(stored -> stored.id.group() == group
                                 && stored.kind == Kind.DISMISSED
-                                && isBeyondAllThatCount(stored))
+                                && isAfterAllVerified(stored))
                 || hasFailed(group);
     }
 
@@ -185,12 +185,12 @@ final class MemorySnapshots implements SnapshotStore {
     public synchronized boolean hasFailed(int group) {
         return all.stream()
                 .anyMatch(stored ->
-                        stored.id.group() == group && stored.kind == Kind.FAILED && isBeyondAllThatCount(stored));
+                        stored.id.group() == group && stored.kind == Kind.FAILED && isAfterAllVerified(stored));
     }
 
     @Override
     public synchronized @Nullable Id latest(int group) throws StorageException {
-        checkOpen(life);
+        checkOpen(openCount);
         Stored newest = newest(group);
         StorageException unread = newest == null ? unread(group) : null;
         if (unread != null) {
@@ -205,7 +205,7 @@ final class MemorySnapshots implements SnapshotStore {
 
     @Override
     public synchronized @Nullable Id readAgain(int group) throws StorageException {
-        checkOpen(life);
+        checkOpen(openCount);
         Stored again = newest(stored -> stored.id.group() == group
                 && stored.kind == Kind.COUNTS
                 && stored.unread != null
@@ -223,7 +223,7 @@ final class MemorySnapshots implements SnapshotStore {
 
     @Override
     public synchronized void remove(int group) throws StorageException {
-        checkOpen(life);
+        checkOpen(openCount);
         all.removeIf(stored -> stored.id.group() == group);
     }
 
@@ -238,18 +238,18 @@ final class MemorySnapshots implements SnapshotStore {
 
     @Override
     public synchronized @Nullable Reader open(Id id) throws StorageException {
-        checkOpen(life);
+        checkOpen(openCount);
         for (Stored stored : all) {
-            if (stored.id.equals(id) && !stored.kind.isDismissed() && stored.isOfUse()) {
+            if (stored.id.equals(id) && !stored.kind.isDismissed() && stored.isUsable()) {
                 stored.readers++;
-                return new MemoryReader(stored, life);
+                return new MemoryReader(stored, openCount);
             }
         }
         return null;
     }
 
     private @Nullable Stored newest(int group) {
-        return newest(stored -> stored.id.group() == group && stored.kind == Kind.COUNTS && stored.isOfUse());
+        return newest(stored -> stored.id.group() == group && stored.kind == Kind.COUNTS && stored.isUsable());
     }
 
     private @Nullable Stored newest(Predicate<Stored> which) {
@@ -268,7 +268,7 @@ final class MemorySnapshots implements SnapshotStore {
             int group = stored.id.group();
             Stored newest = newest(other -> other.id.group() == group
                     && (other.kind == Kind.COUNTS || other.kind == stored.kind)
-                    && other.isOfUse()
+                    && other.isUsable()
                     && !other.damaged
                     && other.readFailure == null);
             boolean replaced = newest != null && stored != newest && stored.id.slot() <= newest.id.slot();
@@ -284,7 +284,7 @@ final class MemorySnapshots implements SnapshotStore {
     }
 
     private void checkOpen(long since) throws StorageException {
-        if (!open || since != life) {
+        if (!open || since != openCount) {
             throw new StorageException(Code.IO_FAILED, "the storage is closed: open it again", null);
         }
     }
@@ -312,7 +312,7 @@ final class MemorySnapshots implements SnapshotStore {
         private final long since;
         private final ByteArrayOutputStream content = new ByteArrayOutputStream();
         private final CRC32C checksum = new CRC32C();
-        private boolean over; // committed, failed or closed
+        private boolean finished; // committed, failed or closed
 
         MemoryWriter(int group, long slot, Kind kind, long since) {
             this.group = group;
@@ -327,7 +327,7 @@ final class MemorySnapshots implements SnapshotStore {
             step();
             content.write(source, offset, length);
             checksum.update(source, offset, length);
-            over = false;
+            finished = false;
         }
 
         @Override
@@ -348,10 +348,10 @@ final class MemorySnapshots implements SnapshotStore {
 
         /** Marks the writer as finished. The caller resets the flag if the operation succeeds. */
         private void step() throws StorageException {
-            if (over) {
+            if (finished) {
                 throw new IllegalStateException("the snapshot was committed, has failed or was closed");
             }
-            over = true;
+            finished = true;
             synchronized (MemorySnapshots.this) {
                 checkNext(since);
             }
@@ -359,7 +359,7 @@ final class MemorySnapshots implements SnapshotStore {
 
         @Override
         public void close() {
-            over = true;
+            finished = true;
         }
     }
 
@@ -396,7 +396,7 @@ final class MemorySnapshots implements SnapshotStore {
                     throw stored.unread;
                 }
                 if (stored.damaged) {
-                    stored.spoilt = true;
+                    stored.corruptionDetected = true;
                     throw damaged(stored.id.toString());
                 }
             }
@@ -408,7 +408,7 @@ final class MemorySnapshots implements SnapshotStore {
         @Override
         public void close() {
             synchronized (MemorySnapshots.this) {
-                if (!closed && since == life && open) {
+                if (!closed && since == openCount && open) {
                     stored.readers--;
                     retireOld();
                 }

@@ -105,7 +105,7 @@ final class BackupCommand implements Callable<Integer> {
             }
             BackupResult result = write(cluster, file, options);
             warn(result);
-            tell(file, result);
+            printResult(file, result);
         }
         return 0;
     }
@@ -171,7 +171,7 @@ final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    private void tell(Path file, BackupResult result) throws IOException {
+    private void printResult(Path file, BackupResult result) throws IOException {
         long bytes = Files.size(file);
         if (output.isJson()) {
             output.json(json -> {

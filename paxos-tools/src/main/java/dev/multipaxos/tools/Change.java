@@ -23,9 +23,9 @@ import picocli.CommandLine.Option;
 /** The options of a membership change. This class also requests the change and follows it until it completes. */
 @SuppressWarnings("UnusedVariable") // picocli sets the options
 final class Change {
-    private static final long LOOK_MILLIS = 100;
+    private static final long POLL_MILLIS = 100;
     private static final long ID_MAX = 1L << 53; // Some JSON parsers would round larger numbers.
-    private static final int LOOKS_A_LINE = 10; // The polls per printed line while only the numbers change.
+    private static final int POLLS_PER_LINE = 10; // The polls per printed line while only the numbers change.
 
     @Option(
             names = "--within",
@@ -47,20 +47,20 @@ final class Change {
     private @Nullable Long again;
 
     /** Requests a change and prints its progress until it completes. */
-    int run(MembersCommand command, Function<Members, MembershipChange> wish) throws IOException {
+    int run(MembersCommand command, Function<Members, MembershipChange> changeRequest) throws IOException {
         Output output = command.output();
         Cluster cluster = command.connection().cluster();
         long id = again == null ? ThreadLocalRandom.current().nextLong(1, ID_MAX) : again;
         return cluster.operate(operator -> {
-            MemberList before = Survey.listOf(operator.listMembers(cluster.addresses()));
+            MemberList before = ClusterStatusProbe.listOf(operator.listMembers(cluster.addresses()));
             LeaderWatch watch = new LeaderWatch(operator, cluster, before);
             try (PaxosClient<Bytes, Bytes> client = cluster.client(watch.addresses())) {
-                MembershipChange change = begin(client.members().withId(id), wish);
+                MembershipChange change = begin(client.members().withId(id), changeRequest);
                 output.progress("requested change " + id + "; if this command ends early, retry with --again " + id);
                 Set<Integer> members = follow(change, watch, output);
                 Set<Integer> removed = new TreeSet<>(before.members());
                 removed.removeAll(members);
-                tell(output, id, members, removed);
+                printResult(output, id, members, removed);
                 return 0;
             } catch (ExecutionException e) {
                 throw failure(e.getCause(), id);
@@ -70,7 +70,7 @@ final class Change {
         });
     }
 
-    private MembershipChange begin(Members members, Function<Members, MembershipChange> wish) {
+    private MembershipChange begin(Members members, Function<Members, MembershipChange> changeRequest) {
         try {
             Members asked = within == null
                     ? members
@@ -79,7 +79,7 @@ final class Change {
                 int[] sizes = Setting.ofOption("--quorums", quorums).pair();
                 asked = asked.withQuorums(sizes[0], sizes[1]);
             }
-            return wish.apply(asked);
+            return changeRequest.apply(asked);
         } catch (IllegalArgumentException e) {
             throw new CommandFailed(CommandFailed.USAGE, String.valueOf(e.getMessage()));
         }
@@ -91,16 +91,16 @@ final class Change {
         Progress last = said;
         for (int looks = 1; ; looks++) {
             try {
-                return change.future().get(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                return change.future().get(POLL_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
                 Progress now = change.progress();
                 boolean stays = isAlike(now, last); // Short-lived stages are not reported.
-                if (stays && (!isAlike(now, said) || (!now.equals(said) && looks % LOOKS_A_LINE == 0))) {
+                if (stays && (!isAlike(now, said) || (!now.equals(said) && looks % POLLS_PER_LINE == 0))) {
                     output.progress(text(now));
                     said = now;
                 }
                 last = now;
-                if (looks % LOOKS_A_LINE == 0) {
+                if (looks % POLLS_PER_LINE == 0) {
                     watch.check();
                 }
             }
@@ -121,7 +121,8 @@ final class Change {
         };
     }
 
-    private static void tell(Output output, long id, Set<Integer> members, Set<Integer> removed) throws IOException {
+    private static void printResult(Output output, long id, Set<Integer> members, Set<Integer> removed)
+            throws IOException {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
@@ -135,11 +136,11 @@ final class Change {
             });
             return;
         }
-        output.line("done: the members are " + words(members)
-                + (removed.isEmpty() ? "" : ". The directory of " + words(removed) + " can be deleted"));
+        output.line("done: the members are " + joinIds(members)
+                + (removed.isEmpty() ? "" : ". The directory of " + joinIds(removed) + " can be deleted"));
     }
 
-    private static String words(Set<Integer> nodes) {
+    private static String joinIds(Set<Integer> nodes) {
         return new TreeSet<>(nodes).stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 

@@ -102,11 +102,11 @@ record Cluster(
     }
 
     /** {@return the reason why a request failed, without the member's address at the start of the message} */
-    static String trouble(String address, Throwable failure) {
+    static String failureReason(String address, Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        String trouble = String.valueOf(cause.getMessage());
-        return trouble.startsWith(address + ": ") ? trouble.substring(address.length() + 2) : trouble;
+        String failureReason = String.valueOf(cause.getMessage());
+        return failureReason.startsWith(address + ": ") ? failureReason.substring(address.length() + 2) : failureReason;
     }
 
     /**

@@ -8,8 +8,8 @@ import dev.multipaxos.tools.Summary.Listed;
 import dev.multipaxos.tools.Summary.Other;
 import dev.multipaxos.tools.Summary.Segment;
 import dev.multipaxos.tools.Summary.Snapshot;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.Pinned;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -45,12 +45,12 @@ final class InspectCommand extends DirectoryCommand {
         Identity identity = summary.identity();
         if (identity != null) {
             out.println("node " + identity.node() + ", storage " + Long.toHexString(identity.storageId()));
-            FoundingRecord founding = identity.founding();
+            BootstrapConfig founding = identity.founding();
             if (founding != null) {
-                String kind = founding.group() == FoundingRecord.CATALOG ? "a PaxosHost, whose catalog is " : "";
+                String kind = founding.group() == BootstrapConfig.CATALOG ? "a PaxosHost, whose catalog is " : "";
                 out.println("bootstrapped as " + kind + "group " + founding.group() + ", alpha " + founding.alpha()
                         + ", quorums " + founding.phase1() + " and " + founding.phase2()
-                        + (founding.quorumSystem().equals(FoundingRecord.ZONES) ? " of the zones" : ""));
+                        + (founding.quorumSystem().equals(BootstrapConfig.ZONES) ? " of the zones" : ""));
                 founding.members()
                         .forEach(member -> out.println("  member " + member.node() + " at " + member.address()
                                 + (member.zone().isEmpty() ? "" : " in zone " + member.zone())));
@@ -74,9 +74,9 @@ final class InspectCommand extends DirectoryCommand {
                     + trimmed(group.trimmedUpTo) + ", " + group.records
                     + " records"
                     + slots(group.slotFrom, group.slotTo));
-            for (Pinned pinned : group.pinned.values()) {
-                out.println(
-                        "  node " + pinned.node() + " is pinned to storage " + Long.toHexString(pinned.storageId()));
+            for (PeerStorageRecord peerStorageRecord : group.pinned.values()) {
+                out.println("  node " + peerStorageRecord.node() + " is pinned to storage "
+                        + Long.toHexString(peerStorageRecord.storageId()));
             }
         }
         for (Snapshot snapshot : summary.snapshots()) {
@@ -154,7 +154,7 @@ final class InspectCommand extends DirectoryCommand {
     private static void write(JsonGenerator json, Identity identity) throws IOException {
         json.writeNumberField("node", identity.node());
         json.writeStringField("storageId", Long.toHexString(identity.storageId()));
-        FoundingRecord founding = identity.founding();
+        BootstrapConfig founding = identity.founding();
         if (founding == null) {
             return;
         }
@@ -164,7 +164,7 @@ final class InspectCommand extends DirectoryCommand {
         json.writeNumberField("phase1", founding.phase1());
         json.writeNumberField("phase2", founding.phase2());
         json.writeArrayFieldStart("members");
-        for (FoundingRecord.Founder member : founding.members()) {
+        for (BootstrapConfig.Founder member : founding.members()) {
             json.writeStartObject();
             json.writeNumberField("node", member.node());
             json.writeStringField("address", member.address());
@@ -217,10 +217,10 @@ final class InspectCommand extends DirectoryCommand {
         json.writeNumberField("slotFrom", group.slotFrom);
         json.writeNumberField("slotTo", group.slotTo);
         json.writeArrayFieldStart("pinned");
-        for (Pinned pinned : group.pinned.values()) {
+        for (PeerStorageRecord peerStorageRecord : group.pinned.values()) {
             json.writeStartObject();
-            json.writeNumberField("node", pinned.node());
-            json.writeStringField("storageId", Long.toHexString(pinned.storageId()));
+            json.writeNumberField("node", peerStorageRecord.node());
+            json.writeStringField("storageId", Long.toHexString(peerStorageRecord.storageId()));
             json.writeEndObject();
         }
         json.writeEndArray();

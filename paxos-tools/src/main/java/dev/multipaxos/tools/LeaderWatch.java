@@ -31,7 +31,7 @@ final class LeaderWatch {
     void check() throws IOException {
         String why = "no member knows a leader";
         try {
-            MemberList members = Survey.listOf(operator.listMembers(addresses()));
+            MemberList members = ClusterStatusProbe.listOf(operator.listMembers(addresses()));
             addresses.addAll(members.addresses().values());
             if (members.leader() != 0) {
                 seenNanos = System.nanoTime();

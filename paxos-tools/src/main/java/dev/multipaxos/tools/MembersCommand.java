@@ -47,7 +47,8 @@ final class MembersCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        MemberList list = cluster.operate(operator -> Survey.listOf(operator.listMembers(cluster.addresses())));
+        MemberList list =
+                cluster.operate(operator -> ClusterStatusProbe.listOf(operator.listMembers(cluster.addresses())));
         if (output.isJson()) {
             output.json(json -> write(json, list));
             return 0;

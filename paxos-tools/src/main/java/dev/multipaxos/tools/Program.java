@@ -53,12 +53,12 @@ abstract class Program implements Runnable {
 
     static CommandLine commandLine(Program program) {
         IParameterExceptionHandler wrong = (failure, arguments) -> {
-            complain(failure.getCommandLine(), failure.getMessage() + advice(failure));
+            printError(failure.getCommandLine(), failure.getMessage() + advice(failure));
             return CommandFailed.USAGE;
         };
         IExecutionExceptionHandler failed = (failure, line, parsed) -> {
             CommandFailed known = CommandFailed.of(failure);
-            complain(line, String.valueOf(known.getMessage()));
+            printError(line, String.valueOf(known.getMessage()));
             return known.exitCode();
         };
         return new CommandLine(program)
@@ -79,7 +79,7 @@ abstract class Program implements Runnable {
                 + failure.getCommandLine().getCommandSpec().qualifiedName() + " --help'";
     }
 
-    private static void complain(CommandLine line, String message) {
+    private static void printError(CommandLine line, String message) {
         if (!message.isEmpty()) {
             line.getErr().println(line.getCommandSpec().root().name() + ": " + Output.visible(message));
         }

@@ -3,13 +3,13 @@ package dev.multipaxos.tools;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.wire.LeaseLimit;
-import dev.multipaxos.wire.Pinned;
-import dev.multipaxos.wire.RecordCodec;
 import dev.multipaxos.wire.Requirement;
-import dev.multipaxos.wire.RuntimeRecord;
-import dev.multipaxos.wire.StateRecord;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.LeaseLimit;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.RuntimeRecord;
+import dev.multipaxos.wire.stored.StateRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
  * @param detail the fields other than slot and value, or an empty string
  * @param value the commands of the value or the content of a snapshot, or null if there is none
  * @param chosenUpTo the end of the prefix that the record marks as chosen, or -1 if it marks none
- * @param pinned the peer whose storage id the record pins, or null
+ * @param peerStorageRecord the peer whose storage id the record pins, or null
  */
 record RecordText(
         String kind,
         String detail,
         @Nullable Bytes value,
         long chosenUpTo,
-        @Nullable Pinned pinned) {
+        @Nullable PeerStorageRecord peerStorageRecord) {
 
     static RecordText of(int kind, Bytes body) throws WireException {
         if (kind == RecordCodec.STATE) {
@@ -36,9 +36,10 @@ record RecordText(
             return new RecordText("Refusal", Requirement.decode(body).refusal(), null, -1, null);
         } else if (RecordCodec.isRuntimes(kind)) {
             RuntimeRecord record = RecordCodec.decodeRuntimes(kind, body);
-            if (record instanceof Pinned pinned) {
-                String detail = "node " + pinned.node() + ", storage " + Long.toHexString(pinned.storageId());
-                return new RecordText("Pinned", detail, null, -1, pinned);
+            if (record instanceof PeerStorageRecord peerStorageRecord) {
+                String detail = "node " + peerStorageRecord.node() + ", storage "
+                        + Long.toHexString(peerStorageRecord.storageId());
+                return new RecordText("Pinned", detail, null, -1, peerStorageRecord);
             }
             String detail = record instanceof LeaseLimit limit ? limit.nanos() / 1_000_000 + " ms" : "";
             return new RecordText(record.getClass().getSimpleName(), detail, null, -1, null);

@@ -45,18 +45,19 @@ final class RecoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        List<Survivor> survivors = new ArrayList<>();
+        List<SurvivingReplica> survivors = new ArrayList<>();
         for (String directory : directories) {
-            survivors.add(Survivor.in(Setting.ofOption("DIRECTORY", directory).path(), member.keys()));
+            survivors.add(
+                    SurvivingReplica.in(Setting.ofOption("DIRECTORY", directory).path(), member.keys()));
         }
-        Survivor best = survivors.get(0);
-        for (Survivor survivor : survivors) {
-            if (survivor.isOfOtherClusterThan(best)) {
+        SurvivingReplica best = survivors.get(0);
+        for (SurvivingReplica survivingReplica : survivors) {
+            if (survivingReplica.isOfOtherClusterThan(best)) {
                 throw new CommandFailed(
                         CommandFailed.USAGE,
-                        survivor.directory() + " and " + best.directory() + " belong to different clusters");
+                        survivingReplica.directory() + " and " + best.directory() + " belong to different clusters");
             }
-            best = survivor.isBetterThan(best) ? survivor : best;
+            best = survivingReplica.isBetterThan(best) ? survivingReplica : best;
         }
         if (member.isWanted()) {
             try (Restoration restoration = Restoration.ofSurvivor(member.storage(best.directory()))) {
@@ -68,24 +69,25 @@ final class RecoverCommand implements Callable<Integer> {
                         output);
             }
         } else {
-            tell(survivors, best);
+            printSurvivors(survivors, best);
         }
         return 0;
     }
 
-    private void tell(List<Survivor> survivors, Survivor best) throws IOException {
+    private void printSurvivors(List<SurvivingReplica> survivors, SurvivingReplica best) throws IOException {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
                 json.writeArrayFieldStart("directories");
-                for (Survivor survivor : survivors) {
+                for (SurvivingReplica survivingReplica : survivors) {
                     json.writeStartObject();
-                    json.writeStringField("directory", survivor.directory().toString());
-                    json.writeNumberField("node", survivor.node());
-                    json.writeNumberField("chosenUpTo", survivor.chosenUpTo());
-                    json.writeNumberField("votedUpTo", survivor.end());
-                    json.writeStringField("time", survivor.time().toString());
-                    json.writeNumberField("damaged", survivor.damaged());
+                    json.writeStringField(
+                            "directory", survivingReplica.directory().toString());
+                    json.writeNumberField("node", survivingReplica.node());
+                    json.writeNumberField("chosenUpTo", survivingReplica.chosenUpTo());
+                    json.writeNumberField("votedUpTo", survivingReplica.end());
+                    json.writeStringField("time", survivingReplica.time().toString());
+                    json.writeNumberField("damaged", survivingReplica.damaged());
                     json.writeEndObject();
                 }
                 json.writeEndArray();
@@ -94,13 +96,13 @@ final class RecoverCommand implements Callable<Integer> {
             });
             return;
         }
-        for (Survivor survivor : survivors) {
-            output.line(
-                    survivor.directory() + ": node " + survivor.node() + ", chosen up to slot " + survivor.chosenUpTo()
-                            + ", votes up to slot " + survivor.end() + ", last command at " + survivor.time()
-                            + (survivor.damaged() == 0
-                                    ? ""
-                                    : ", DAMAGED in " + survivor.damaged() + " places: see 'paxos verify'"));
+        for (SurvivingReplica survivingReplica : survivors) {
+            output.line(survivingReplica.directory() + ": node " + survivingReplica.node() + ", chosen up to slot "
+                    + survivingReplica.chosenUpTo()
+                    + ", votes up to slot " + survivingReplica.end() + ", last command at " + survivingReplica.time()
+                    + (survivingReplica.damaged() == 0
+                            ? ""
+                            : ", DAMAGED in " + survivingReplica.damaged() + " places: see 'paxos verify'"));
         }
         output.line("The best source is node " + best.node() + ". Commands acknowledged after " + best.time()
                 + " may be lost if only members that are not listed here had them");

@@ -73,12 +73,12 @@ final class RestoreCommand implements Callable<Integer> {
                 member.make(restoration, "The old cluster, if it is still running, continues independently", output);
                 return 0;
             }
-            tell(place, restoration);
+            printSummary(place, restoration);
             return restoration.shortfall().isEmpty() ? 0 : CommandFailed.FAILED;
         }
     }
 
-    private void tell(Path place, Restoration restoration) throws IOException {
+    private void printSummary(Path place, Restoration restoration) throws IOException {
         String cluster = Long.toHexString(restoration.cluster());
         String layout = QuorumLayout.describe(restoration.oldMembership());
         if (output.isJson()) {

@@ -42,39 +42,40 @@ final class RotateKeysCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
         return cluster.operate(operator -> {
-            Survey survey = Survey.of(operator.survey(cluster.addresses(), id -> true));
-            members.forEach(survey::reached); // Fail before any member has started its rotation.
+            ClusterStatusProbe clusterStatusProbe =
+                    ClusterStatusProbe.of(operator.survey(cluster.addresses(), id -> true));
+            members.forEach(clusterStatusProbe::reached); // Fail before any member has started its rotation.
             for (int member : members) {
-                print(member, rotate(operator, survey, member));
+                print(member, rotate(operator, clusterStatusProbe, member));
             }
             return 0;
         });
     }
 
-    private static EncryptionStatus rotate(Operator operator, Survey survey, int member) {
-        String address = survey.reached(member);
-        NodeStatus status = survey.answer(member).status();
+    private static EncryptionStatus rotate(Operator operator, ClusterStatusProbe clusterStatusProbe, int member) {
+        String address = clusterStatusProbe.reached(member);
+        NodeStatus status = clusterStatusProbe.answer(member).status();
         CompletableFuture<EncryptionStatus> rotation = operator.finishKeyRotation(address);
         try {
             if (status != null && status.membership().isWitness()) {
-                supplySnapshots(operator, survey, address, rotation);
+                supplySnapshots(operator, clusterStatusProbe, address, rotation);
             }
             return rotation.join();
         } catch (CompletionException e) {
             throw new CommandFailed(
                     CommandFailed.FAILED,
                     "member " + member + " has not finished the key rotation, so keep its old keys: "
-                            + Cluster.trouble(address, e));
+                            + Cluster.failureReason(address, e));
         }
     }
 
     /** A witness can delete its old journal only after the leader has taken a snapshot that covers it. */
     private static void supplySnapshots(
-            Operator operator, Survey survey, String witness, CompletableFuture<?> rotation) {
+            Operator operator, ClusterStatusProbe clusterStatusProbe, String witness, CompletableFuture<?> rotation) {
         for (long millis = FIRST_WAIT_MILLIS; !endsWithin(rotation, millis); millis *= 2) {
             int leader = operator.status(witness).join().leader();
             if (leader != 0) {
-                operator.snapshot(survey.reached(leader)).join();
+                operator.snapshot(clusterStatusProbe.reached(leader)).join();
             }
         }
     }

@@ -45,17 +45,18 @@ final class SafeToStopCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        Survey survey = cluster.operate(operator -> Survey.of(operator.survey(cluster.addresses(), id -> true)));
+        ClusterStatusProbe clusterStatusProbe =
+                cluster.operate(operator -> ClusterStatusProbe.of(operator.survey(cluster.addresses(), id -> true)));
         Set<Integer> stopped = new TreeSet<>(members);
-        stopped.forEach(survey::answer); // This fails if an id does not belong to a member.
-        StopSafety now = StopSafety.of(survey.statuses());
+        stopped.forEach(clusterStatusProbe::answer); // This fails if an id does not belong to a member.
+        StopSafety now = StopSafety.of(clusterStatusProbe.statuses());
         Map<Integer, String> unavailable = new TreeMap<>(now.unavailable());
-        survey.answers().forEach((id, answer) -> {
+        clusterStatusProbe.answers().forEach((id, answer) -> {
             if (answer.status() == null) {
                 unavailable.put(id, "it does not respond: " + answer.trouble());
             }
         });
-        Map<Integer, String> unsafe = unsafe(survey, stopped);
+        Map<Integer, String> unsafe = unsafe(clusterStatusProbe, stopped);
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
@@ -67,7 +68,8 @@ final class SafeToStopCommand implements Callable<Integer> {
         } else {
             output.line((unsafe.isEmpty() ? "safe to stop " : "NOT SAFE to stop ")
                     + (stopped.isEmpty()
-                            ? "one more of the members " + survey.list().members()
+                            ? "one more of the members "
+                                    + clusterStatusProbe.list().members()
                             : stopped));
             unsafe.forEach((id, why) -> output.line("   " + id + " must not be stopped: " + why));
             unavailable.forEach((id, why) -> output.line("   " + id + " is unavailable: " + why));
@@ -79,10 +81,10 @@ final class SafeToStopCommand implements Callable<Integer> {
      * {@return the members that must not be stopped, with the reasons} Each member is evaluated as if it were the last
      * of the set to stop.
      */
-    static Map<Integer, String> unsafe(Survey survey, Set<Integer> stopped) {
+    static Map<Integer, String> unsafe(ClusterStatusProbe clusterStatusProbe, Set<Integer> stopped) {
         Map<Integer, String> unsafe = new TreeMap<>();
-        for (int id : stopped.isEmpty() ? survey.list().members() : stopped) {
-            List<NodeStatus> running = survey.statuses().stream()
+        for (int id : stopped.isEmpty() ? clusterStatusProbe.list().members() : stopped) {
+            List<NodeStatus> running = clusterStatusProbe.statuses().stream()
                     .filter(status -> status.node() == id || !stopped.contains(status.node()))
                     .toList();
             StopSafety safety = StopSafety.of(running);

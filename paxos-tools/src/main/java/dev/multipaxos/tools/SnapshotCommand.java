@@ -36,10 +36,11 @@ final class SnapshotCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
         return cluster.operate(operator -> {
-            Survey survey = Survey.of(operator.survey(cluster.addresses(), members::contains));
-            members.forEach(survey::reached); // Check all members before taking any snapshot.
+            ClusterStatusProbe clusterStatusProbe =
+                    ClusterStatusProbe.of(operator.survey(cluster.addresses(), members::contains));
+            members.forEach(clusterStatusProbe::reached); // Check all members before taking any snapshot.
             for (int member : members) {
-                tell(member, take(operator, member, survey.reached(member)));
+                printResult(member, take(operator, member, clusterStatusProbe.reached(member)));
             }
             return 0;
         });
@@ -51,11 +52,11 @@ final class SnapshotCommand implements Callable<Integer> {
         } catch (CompletionException e) {
             throw new CommandFailed(
                     CommandFailed.FAILED,
-                    "member " + member + " failed to take a snapshot: " + Cluster.trouble(address, e));
+                    "member " + member + " failed to take a snapshot: " + Cluster.failureReason(address, e));
         }
     }
 
-    private void tell(int member, long slot) throws IOException {
+    private void printResult(int member, long slot) throws IOException {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();

@@ -41,18 +41,19 @@ final class StatusCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        Survey survey = cluster.operate(operator -> Survey.of(operator.survey(cluster.addresses(), id -> true)));
+        ClusterStatusProbe clusterStatusProbe =
+                cluster.operate(operator -> ClusterStatusProbe.of(operator.survey(cluster.addresses(), id -> true)));
         if (output.isJson()) {
-            output.json(json -> write(json, survey));
+            output.json(json -> write(json, clusterStatusProbe));
         } else {
-            survey.answers().forEach((member, answer) -> print(survey, member, answer));
+            clusterStatusProbe.answers().forEach((member, answer) -> print(clusterStatusProbe, member, answer));
         }
-        return survey.isWhole() ? 0 : CommandFailed.FAILED;
+        return clusterStatusProbe.isHealthy() ? 0 : CommandFailed.FAILED;
     }
 
     // ---- text output ----
 
-    private void print(Survey survey, int member, Survey.Answer answer) {
+    private void print(ClusterStatusProbe clusterStatusProbe, int member, ClusterStatusProbe.Answer answer) {
         NodeStatus status = answer.status();
         if (status == null) {
             output.line(member + "  " + answer.address() + "  does not respond: " + answer.trouble());
@@ -63,7 +64,7 @@ final class StatusCommand implements Callable<Integer> {
                 + status.log().executedSlot() + (lacks > 0 ? ", lag " + lacks : "") + "  "
                 + (status.health().isReady() ? "ready" : "NOT READY")
                 + (status.log().rebuilding() ? ", rebuilding" : ""));
-        Set<Integer> unreached = survey.unreached(status);
+        Set<Integer> unreached = clusterStatusProbe.unreached(status);
         if (!unreached.isEmpty()) {
             output.line("   cannot reach " + unreached);
         }
@@ -84,10 +85,11 @@ final class StatusCommand implements Callable<Integer> {
 
     // ---- JSON output ----
 
-    static void write(JsonGenerator json, Survey survey) throws IOException {
+    static void write(JsonGenerator json, ClusterStatusProbe clusterStatusProbe) throws IOException {
         json.writeStartObject();
         json.writeArrayFieldStart("members");
-        for (Map.Entry<Integer, Survey.Answer> each : survey.answers().entrySet()) {
+        for (Map.Entry<Integer, ClusterStatusProbe.Answer> each :
+                clusterStatusProbe.answers().entrySet()) {
             json.writeStartObject();
             json.writeNumberField("id", each.getKey());
             json.writeStringField("address", each.getValue().address());
@@ -101,9 +103,9 @@ final class StatusCommand implements Callable<Integer> {
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeNumberField("leader", survey.list().leader());
-        json.writeBooleanField("settled", survey.list().settled());
-        json.writeBooleanField("whole", survey.isWhole());
+        json.writeNumberField("leader", clusterStatusProbe.list().leader());
+        json.writeBooleanField("settled", clusterStatusProbe.list().settled());
+        json.writeBooleanField("whole", clusterStatusProbe.isHealthy());
         json.writeEndObject();
     }
 

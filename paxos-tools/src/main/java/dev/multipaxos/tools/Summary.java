@@ -2,10 +2,10 @@ package dev.multipaxos.tools;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.inspect.DirectoryVisitor;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.Pinned;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -22,7 +22,7 @@ final class Summary implements DirectoryVisitor {
      * @param storageId the storage id
      * @param founding the cluster's bootstrap configuration, or null if it cannot be decoded
      */
-    record Identity(int node, long storageId, @Nullable FoundingRecord founding) {}
+    record Identity(int node, long storageId, @Nullable BootstrapConfig founding) {}
 
     /**
      * The contents of the manifest.
@@ -61,7 +61,7 @@ final class Summary implements DirectoryVisitor {
         long slotTo;
         long chosenUpTo;
         long trimmedUpTo;
-        final SortedMap<Integer, Pinned> pinned = new TreeMap<>();
+        final SortedMap<Integer, PeerStorageRecord> pinned = new TreeMap<>();
     }
 
     /**
@@ -94,9 +94,9 @@ final class Summary implements DirectoryVisitor {
 
     @Override
     public void identity(int node, long storageId, Bytes foundingRecord) {
-        FoundingRecord founding = null;
+        BootstrapConfig founding = null;
         try {
-            founding = FoundingRecordCodec.decode(foundingRecord);
+            founding = BootstrapConfigCodec.decode(foundingRecord);
         } catch (WireException e) {
             damage("IDENTITY", 0, "the bootstrap configuration is intact but cannot be decoded: " + e.getMessage());
         }
@@ -139,9 +139,9 @@ final class Summary implements DirectoryVisitor {
         try {
             RecordText text = RecordText.of(kind, body);
             group.chosenUpTo = Math.max(group.chosenUpTo, text.chosenUpTo());
-            Pinned pinned = text.pinned();
-            if (pinned != null) {
-                group.pinned.put(pinned.node(), pinned);
+            PeerStorageRecord peerStorageRecord = text.peerStorageRecord();
+            if (peerStorageRecord != null) {
+                group.pinned.put(peerStorageRecord.node(), peerStorageRecord);
             }
         } catch (WireException e) {
             damage(file, offset, "the record is intact but cannot be decoded: " + e.getMessage());

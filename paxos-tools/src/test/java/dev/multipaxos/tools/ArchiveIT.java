@@ -25,8 +25,8 @@ class ArchiveIT {
     private Path unpacked;
 
     /** The exit code of a program, and its merged standard output and standard error. */
-    private record Ran(int code, String output) {
-        static Ran in(Path directory, Map<String, String> variables, String... command)
+    private record ProcessResult(int code, String output) {
+        static ProcessResult in(Path directory, Map<String, String> variables, String... command)
                 throws IOException, InterruptedException {
             ProcessBuilder builder =
                     new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true);
@@ -34,7 +34,7 @@ class ArchiveIT {
             builder.environment().putAll(variables);
             Process process = builder.start();
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return new Ran(process.waitFor(), output);
+            return new ProcessResult(process.waitFor(), output);
         }
     }
 
@@ -46,8 +46,9 @@ class ArchiveIT {
             built.filter(file -> file.toString().endsWith(".tar.gz")).forEach(archives::add);
         }
         assertThat(archives).hasSize(1);
-        assertThat(Ran.in(place, Map.of(), "tar", "xzf", archives.get(0).toString()))
-                .isEqualTo(new Ran(0, ""));
+        assertThat(ProcessResult.in(
+                        place, Map.of(), "tar", "xzf", archives.get(0).toString()))
+                .isEqualTo(new ProcessResult(0, ""));
         try (Stream<Path> top = Files.list(place)) {
             unpacked = top.findFirst().orElseThrow();
         }
@@ -58,28 +59,31 @@ class ArchiveIT {
         Path link = Files.createSymbolicLink(directory.resolve("link"), unpacked.resolve("bin/paxos"));
         try (LiveMembers live = new LiveMembers(directory, 1)) {
             String at = live.addresses.get(0);
-            Ran ran = Ran.in(directory, Map.of("PAXOS_CONFIG", ""), link.toString(), "members", "--at", at);
-            assertThat(ran.output()).startsWith("1  " + at);
-            assertThat(ran.code()).isZero();
+            ProcessResult result =
+                    ProcessResult.in(directory, Map.of("PAXOS_CONFIG", ""), link.toString(), "members", "--at", at);
+            assertThat(result.output()).startsWith("1  " + at);
+            assertThat(result.code()).isZero();
         }
     }
 
     @Test
     void a_missing_or_outdated_jvm_and_a_missing_jar_are_reported() throws IOException, InterruptedException {
         String command = unpacked.resolve("bin/paxos").toString();
-        Ran without = Ran.in(directory, Map.of("JAVA_HOME", directory.toString()), command, "--help");
+        ProcessResult without =
+                ProcessResult.in(directory, Map.of("JAVA_HOME", directory.toString()), command, "--help");
         assertThat(without.code()).isEqualTo(2);
         assertThat(without.output()).contains(directory + "/bin/java does not run: install Java 17");
 
         Path old = Files.createDirectories(directory.resolve("bin")).resolve("java");
         Files.writeString(old, "#!/bin/sh\necho 'java version \"1.8.0_392\"' >&2\n");
         assertThat(old.toFile().setExecutable(true)).isTrue();
-        assertThat(Ran.in(directory, Map.of("JAVA_HOME", directory.toString()), command, "--help")
+        assertThat(ProcessResult.in(directory, Map.of("JAVA_HOME", directory.toString()), command, "--help")
                         .output())
                 .contains("is Java 8: install Java 17");
 
         Files.delete(unpacked.resolve("lib/paxos.jar"));
-        assertThat(Ran.in(directory, Map.of(), command, "--help").output()).contains("paxos.jar is missing");
+        assertThat(ProcessResult.in(directory, Map.of(), command, "--help").output())
+                .contains("paxos.jar is missing");
     }
 
     @Test
@@ -87,6 +91,7 @@ class ArchiveIT {
         String ask = "source '" + unpacked + "/completion/paxos.sh'; compopt() { :; };"
                 + " COMP_WORDS=(paxos mem); COMP_CWORD=1; _complete_paxos; echo \"${COMPREPLY[@]}\";"
                 + " COMP_WORDS=(paxos dump --val); COMP_CWORD=2; _complete_paxos; echo \"${COMPREPLY[@]}\"";
-        assertThat(Ran.in(directory, Map.of(), "bash", "-c", ask)).isEqualTo(new Ran(0, "members\n--values\n"));
+        assertThat(ProcessResult.in(directory, Map.of(), "bash", "-c", ask))
+                .isEqualTo(new ProcessResult(0, "members\n--values\n"));
     }
 }

@@ -1,6 +1,6 @@
 package dev.multipaxos.tools;
 
-import static dev.multipaxos.tools.Said.paxos;
+import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Bookmark;
@@ -38,9 +38,9 @@ class BackupCommandsTest {
         Path file = directory.resolve("on monday.paxos");
         try (LiveMembers live = new LiveMembers(directory, 3)) {
             live.node(1).propose(40L, Duration.ofSeconds(60)).join();
-            Said said = paxos("backup", "--at", live.addresses.get(1), "--to", path(file));
-            assertThat(said.code()).as(said.err()).isZero();
-            assertThat(said.out()).startsWith(file + ": the state up to slot ");
+            CommandOutput result = paxos("backup", "--at", live.addresses.get(1), "--to", path(file));
+            assertThat(result.code()).as(result.err()).isZero();
+            assertThat(result.out()).startsWith(file + ": the state up to slot ");
             assertThat(paxos("backup", "--at", live.addresses.get(1), "--to", path(file))
                             .err())
                     .contains("is there already");
@@ -49,18 +49,18 @@ class BackupCommandsTest {
 
         String address = LiveMembers.freeAddresses(1).get(0);
         assertThat(paxos("restore", path(file)).out()).contains(": cluster ", " up to slot ", "--to DIRECTORY");
-        Said restored = restore(file, "new 1", "1", " 1 = " + address + " ,");
+        CommandOutput restored = restore(file, "new 1", "1", " 1 = " + address + " ,");
         assertThat(restored.code()).as(restored.err()).isZero();
         assertThat(restored.out()).contains("node 1 of a new cluster").doesNotContain("the other members");
         assertThat(sum(directory.resolve("new 1"), address)).isEqualTo(40);
 
-        Said told = paxos("recover", path(directory.resolve("node-1")), path(directory.resolve("node-2")));
-        assertThat(told.code()).as(told.err()).isZero();
-        assertThat(told.out()).contains("The best is that of node ", "may be lost");
+        CommandOutput report = paxos("recover", path(directory.resolve("node-1")), path(directory.resolve("node-2")));
+        assertThat(report.code()).as(report.err()).isZero();
+        assertThat(report.out()).contains("The best is that of node ", "may be lost");
         assertThat(paxos("recover", path(directory.resolve("node-1")), path(directory.resolve("new 1")))
                         .err())
                 .contains("are of different clusters");
-        Said recovered = paxos(
+        CommandOutput recovered = paxos(
                 "recover",
                 path(directory.resolve("node-2")),
                 "--to",
@@ -127,9 +127,9 @@ class BackupCommandsTest {
                         .code())
                 .isZero();
         assertThat(paxos("recover", made).err()).contains("is encrypted with key '2026'", "--keys");
-        Said told = paxos("recover", made, "--keys", path(keys));
-        assertThat(told.code()).as(told.err()).isZero();
-        assertThat(told.out()).contains("The best is that of node 1");
+        CommandOutput report = paxos("recover", made, "--keys", path(keys));
+        assertThat(report.code()).as(report.err()).isZero();
+        assertThat(report.out()).contains("The best is that of node 1");
     }
 
     private static void assertPrivate(Path file) throws IOException {
@@ -145,8 +145,8 @@ class BackupCommandsTest {
         String keys = path(Files.writeString(directory.resolve("keys"), "2026 " + "0123456789abcdef".repeat(4)));
         try (LiveMembers live = new LiveMembers(directory, 1)) {
             live.node(1).propose(40L, Duration.ofSeconds(60)).join();
-            Said said = paxos("backup", "--at", live.addresses.get(0), "--to", file, "--keys", keys);
-            assertThat(said.out()).as(said.err()).contains("encrypted with key '2026'");
+            CommandOutput result = paxos("backup", "--at", live.addresses.get(0), "--to", file, "--keys", keys);
+            assertThat(result.out()).as(result.err()).contains("encrypted with key '2026'");
         }
         assertPrivate(Path.of(file));
         assertThat(paxos("verify", file, "--keys", keys, "--require-encryption").code())
@@ -158,12 +158,13 @@ class BackupCommandsTest {
                 .as("--to is missing")
                 .isEqualTo(2);
         String made = path(directory.resolve("made"));
-        Said restored = paxos("restore", file, "--keys", keys, "--node", "1", "--members", "1=db1:7001", "--to", made);
+        CommandOutput restored =
+                paxos("restore", file, "--keys", keys, "--node", "1", "--members", "1=db1:7001", "--to", made);
         assertThat(restored.code()).as(restored.err()).isZero();
 
         byte[] whole = Files.readAllBytes(Path.of(file));
         Files.write(Path.of(file), Arrays.copyOf(whole, whole.length - 30));
-        Said cut = paxos("verify", file);
+        CommandOutput cut = paxos("verify", file);
         assertThat(cut.code()).isOne();
         assertThat(cut.out()).contains(file, "DAMAGED");
         assertThat(paxos("restore", file, "--keys", keys).code()).isOne();
@@ -207,13 +208,13 @@ class BackupCommandsTest {
             }
         }
         assertThat(paxos("verify", path(kept)).out()).contains(": intact, backup of slot", "is damaged at offset");
-        Said listed = paxos("restore", path(kept));
+        CommandOutput listed = paxos("restore", path(kept));
         assertThat(listed.code()).isOne();
         assertThat(listed.out()).contains("INCOMPLETE", "is damaged");
         String address = LiveMembers.freeAddresses(1).get(0);
         assertThat(restore(kept, "new", "1", "1=" + address).code()).isOne();
         assertThat(directory.resolve("new")).doesNotExist();
-        Said accepted = paxos(
+        CommandOutput accepted = paxos(
                 "restore",
                 path(kept),
                 "--to",
@@ -234,7 +235,7 @@ class BackupCommandsTest {
         assertThat(out.toString()).contains(text);
     }
 
-    private Said restore(Path backup, String to, String node, String members) {
+    private CommandOutput restore(Path backup, String to, String node, String members) {
         return paxos(
                 "restore", path(backup), "--to", path(directory.resolve(to)), "--node", node, "--members", members);
     }
@@ -247,15 +248,15 @@ class BackupCommandsTest {
 
     @Test
     void missing_files_and_invalid_arguments_are_named_in_the_error() throws IOException {
-        Path nothing = directory.resolve("nothing");
-        assertThat(restore(nothing, "new", "1", "1=db1:7001").err()).contains(nothing + " is not there");
-        Files.writeString(nothing, "not a backup, but a letter");
-        assertThat(restore(nothing, "new", "1", "1=db1:7001").err()).contains(nothing + " is no backup");
+        Path missing = directory.resolve("nothing");
+        assertThat(restore(missing, "new", "1", "1=db1:7001").err()).contains(missing + " is not there");
+        Files.writeString(missing, "not a backup, but a letter");
+        assertThat(restore(missing, "new", "1", "1=db1:7001").err()).contains(missing + " is no backup");
         assertThat(paxos("recover", path(directory)).err()).contains("is not the directory of a storage");
-        assertThat(paxos("restore", path(nothing), "--slot", "1", "--time", "2026-12-23")
+        assertThat(paxos("restore", path(missing), "--slot", "1", "--time", "2026-12-23")
                         .err())
                 .contains("not both");
-        assertThat(paxos("restore", path(nothing), "--time", "yesterday").err()).contains("'yesterday' is no time");
+        assertThat(paxos("restore", path(missing), "--time", "yesterday").err()).contains("'yesterday' is no time");
     }
 
     @Test

@@ -1,6 +1,6 @@
 package dev.multipaxos.tools;
 
-import static dev.multipaxos.tools.Said.paxos;
+import static dev.multipaxos.tools.CommandOutput.paxos;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
@@ -87,9 +87,9 @@ class ConnectionTest {
     @ParameterizedTest
     @ValueSource(strings = {"at = db1 ; ours", "key-store = a.p12 ; ours\nat = db1:1\npassword-file = settings"})
     void an_invalid_value_is_reported_with_its_line(String text) throws IOException {
-        Said said = paxos("members", "--config", file(text).toString());
-        assertThat(said.code()).isEqualTo(2);
-        assertThat(said.err()).contains("settings, line 1");
+        CommandOutput result = paxos("members", "--config", file(text).toString());
+        assertThat(result.code()).isEqualTo(2);
+        assertThat(result.err()).contains("settings, line 1");
     }
 
     /** The timeout of the commands is longer than that of the test. */
@@ -113,18 +113,19 @@ class ConnectionTest {
         if (command.startsWith("backup")) {
             words.addAll(List.of("--to", directory.resolve("backup").toString()));
         }
-        Said said = paxos(words.toArray(String[]::new));
-        assertThat(said.code()).isEqualTo(3);
-        assertThat(said.err()).contains(dead);
+        CommandOutput result = paxos(words.toArray(String[]::new));
+        assertThat(result.code()).isEqualTo(3);
+        assertThat(result.err()).contains(dead);
     }
 
     @Test
     void a_settings_file_that_is_missing_or_not_utf8_is_reported() throws IOException {
         Path file = Files.write(directory.resolve("latin"), "# für uns".getBytes(ISO_8859_1));
         assertThatThrownBy(() -> SettingsFile.read(file, NAMES)).hasMessageContaining("is no text in UTF-8");
-        Said said = paxos("members", "--config", directory.resolve("nowhere").toString());
-        assertThat(said.code()).isEqualTo(2);
-        assertThat(said.err()).contains("cannot be read: there is no ", "nowhere");
+        CommandOutput result =
+                paxos("members", "--config", directory.resolve("nowhere").toString());
+        assertThat(result.code()).isEqualTo(2);
+        assertThat(result.err()).contains("cannot be read: there is no ", "nowhere");
     }
 
     @Test
@@ -158,17 +159,17 @@ class ConnectionTest {
         assertThat(paxos("members", "--at", "db1:7001", "--key-store", "a.p12").err())
                 .contains("--key-store is given, and password-file is not");
         String nowhere = directory.resolve("a.pem").toString();
-        Said said =
+        CommandOutput result =
                 paxos("members", "--at", "db1:7001", "--certificate", nowhere, "--key", nowhere, "--trust", nowhere);
-        assertThat(said.code()).isEqualTo(2);
-        assertThat(said.err()).contains(nowhere, "cannot be read");
+        assertThat(result.code()).isEqualTo(2);
+        assertThat(result.err()).contains(nowhere, "cannot be read");
     }
 
     @Test
     void an_unknown_command_or_option_gets_a_suggestion() {
-        Said said = paxos("membres", "--at", "db1:7001");
-        assertThat(said.code()).isEqualTo(2);
-        assertThat(said.err()).contains("'membres'", "do you mean members? 'paxos --help' tells all");
+        CommandOutput result = paxos("membres", "--at", "db1:7001");
+        assertThat(result.code()).isEqualTo(2);
+        assertThat(result.err()).contains("'membres'", "do you mean members? 'paxos --help' tells all");
         assertThat(paxos("members", "--jsn").err()).contains("do you mean --json?");
         assertThat(paxos().err()).contains("say which command: ", "members", "verify");
     }

@@ -1,6 +1,6 @@
 package dev.multipaxos.tools;
 
-import static dev.multipaxos.tools.Said.paxos;
+import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
@@ -8,7 +8,7 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
-import dev.multipaxos.wire.FoundingRecordCodec;
+import dev.multipaxos.wire.BootstrapConfigCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ class EncryptedDirectoryTest {
         Path directory = temporary.resolve("storage");
         try (FileStorage storage =
                 FileStorage.at(directory, StorageKeys.file(keys)).withSegmentBytes(FileStorage.SEGMENT_BYTES_MIN)) {
-            storage.open(2, FoundingRecordCodec.encode(PaxosLogTest.FOUNDING));
+            storage.open(2, BootstrapConfigCodec.encode(PaxosLogTest.FOUNDING));
             storage.replay((group, kind, from, to, body) -> {});
             PaxosLogTest.append(storage, new Record.Chosen(3, new Value.Batch(8, Bytes.utf8("value"))));
             storage.sync();
@@ -45,7 +45,8 @@ class EncryptedDirectoryTest {
 
         assertThat(paxos("dump", place, "--values", "--keys", keys.toString()).out())
                 .endsWith(" slot 3 Chosen, 5 bytes 76616c7565" + System.lineSeparator());
-        Said wrong = paxos("dump", place, "--keys", directory.resolve("nowhere").toString());
+        CommandOutput wrong =
+                paxos("dump", place, "--keys", directory.resolve("nowhere").toString());
         assertThat(wrong.code()).isEqualTo(1);
         assertThat(wrong.err()).contains("nowhere");
     }

@@ -1,6 +1,6 @@
 package dev.multipaxos.tools;
 
-import static dev.multipaxos.tools.Said.paxos;
+import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,12 +8,12 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.storage.FileStorage;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.Requirement;
-import dev.multipaxos.wire.StateRecord;
+import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.StateRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,20 +29,20 @@ class HostDirectoryTest {
 
     @BeforeEach
     void write() throws IOException {
-        FoundingRecord founding = new FoundingRecord(
-                FoundingRecord.CATALOG,
+        BootstrapConfig founding = new BootstrapConfig(
+                BootstrapConfig.CATALOG,
                 32,
                 1 << 20,
                 4 << 20,
                 "majority",
                 1,
                 1,
-                List.of(new FoundingRecord.Founder(1, "h1:7101")));
+                List.of(new BootstrapConfig.Founder(1, "h1:7101")));
         try (FileStorage storage = FileStorage.at(directory).withSegmentBytes(FileStorage.SEGMENT_BYTES_MIN)) {
-            storage.open(1, FoundingRecordCodec.encode(founding));
+            storage.open(1, BootstrapConfigCodec.encode(founding));
             storage.replay((group, kind, from, to, body) -> {});
             Bytes state = new StateRecord(7, Bytes.utf8("state")).encode();
-            Bytes refusal = new Requirement(Levels.NONE, "its copy differs", true).encode();
+            Bytes refusal = new Requirement(FeatureLevels.NONE, "its copy differs", true).encode();
             storage.append(1, RecordCodec.STATE, 0, 0, 1, 1, state, Bytes.EMPTY);
             storage.append(2, RecordCodec.REFUSAL, 0, 0, 1, 1, refusal, Bytes.EMPTY);
             storage.trimGroups(List.of(new GroupTrim(1, 7, 0, 0), new GroupTrim(2, GroupTrim.GONE, 0, 0)), 0);
@@ -62,10 +62,10 @@ class HostDirectoryTest {
 
     @Test
     void recover_rejects_the_directory_of_a_host() {
-        Said said = paxos("recover", directory.toString());
+        CommandOutput result = paxos("recover", directory.toString());
 
-        assertThat(said.code()).isEqualTo(CommandFailed.USAGE);
-        assertThat(said.err()).contains(directory + " belongs to a PaxosHost");
+        assertThat(result.code()).isEqualTo(CommandFailed.USAGE);
+        assertThat(result.err()).contains(directory + " belongs to a PaxosHost");
         assertThatThrownBy(() -> Restoration.ofSurvivor(FileStorage.at(directory)))
                 .hasMessageContaining("belongs to a PaxosHost");
     }

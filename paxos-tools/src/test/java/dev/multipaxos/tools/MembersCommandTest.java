@@ -1,6 +1,6 @@
 package dev.multipaxos.tools;
 
-import static dev.multipaxos.tools.Said.paxos;
+import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -40,7 +40,7 @@ class MembersCommandTest {
         live.close();
     }
 
-    private static Said members(String... more) {
+    private static CommandOutput members(String... more) {
         String[] all = new String[more.length + 5];
         System.arraycopy(more, 0, all, 1, more.length);
         all[0] = "members";
@@ -53,10 +53,10 @@ class MembersCommandTest {
 
     @Test
     void any_member_lists_the_ids_and_addresses_of_all_members() {
-        Said said = members();
-        assertThat(said.code()).as(said.err()).isZero();
+        CommandOutput result = members();
+        assertThat(result.code()).as(result.err()).isZero();
         for (int id = 1; id <= 3; id++) {
-            assertThat(said.out()).contains(id + "  " + live.addresses.get(id - 1));
+            assertThat(result.out()).contains(id + "  " + live.addresses.get(id - 1));
         }
         assertThat(members("--json").out())
                 .startsWith("{\"members\":[{\"id\":1,\"address\":\"" + live.addresses.get(0) + "\"},")
@@ -66,36 +66,37 @@ class MembersCommandTest {
     @Test
     void the_at_option_accepts_a_pasted_member_list_with_a_dead_member() throws IOException {
         String dead = LiveMembers.freeAddresses(1).get(0);
-        Said said = paxos("members", "--at", " 9=" + dead + " , 2=" + live.addresses.get(1) + " ", "--timeout", LONG);
-        assertThat(said.code()).as(said.err()).isZero();
-        assertThat(said.out()).contains("2  " + live.addresses.get(1));
+        CommandOutput result =
+                paxos("members", "--at", " 9=" + dead + " , 2=" + live.addresses.get(1) + " ", "--timeout", LONG);
+        assertThat(result.code()).as(result.err()).isZero();
+        assertThat(result.out()).contains("2  " + live.addresses.get(1));
     }
 
     @Test
     void the_addresses_can_come_from_a_settings_file() throws IOException {
         Path file = directory.resolve("my settings.txt");
         Files.writeString(file, "\uFEFF# ours\r\n At = " + live.addresses.get(2) + " \r\ntimeout: 1m\r\n");
-        Said said = paxos("members", "--config", file.toString());
-        assertThat(said.code()).as(said.err()).isZero();
-        assertThat(said.out()).contains("3  " + live.addresses.get(2));
+        CommandOutput result = paxos("members", "--config", file.toString());
+        assertThat(result.code()).as(result.err()).isZero();
+        assertThat(result.out()).contains("3  " + live.addresses.get(2));
     }
 
     @Test
     void unreachable_members_are_listed_with_the_reason() throws IOException {
         List<String> dead = LiveMembers.freeAddresses(2);
-        Said said = paxos("members", "--at", String.join(",", dead), "--timeout", "300ms");
-        assertThat(said.code()).isEqualTo(3);
-        assertThat(said.out()).isEmpty();
-        assertThat(said.err())
+        CommandOutput result = paxos("members", "--at", String.join(",", dead), "--timeout", "300ms");
+        assertThat(result.code()).isEqualTo(3);
+        assertThat(result.out()).isEmpty();
+        assertThat(result.err())
                 .startsWith("paxos: no member has answered within 300 ms:")
                 .contains("  " + dead.get(0) + ": ", "  " + dead.get(1) + ": ", "--at");
     }
 
     @Test
     void an_impossible_change_is_rejected_with_the_reason() {
-        Said said = members("remove", "9");
-        assertThat(said.code()).isEqualTo(1);
-        assertThat(said.err()).contains("node 9 is no member");
+        CommandOutput result = members("remove", "9");
+        assertThat(result.code()).isEqualTo(1);
+        assertThat(result.err()).contains("node 9 is no member");
         assertThat(members("replace", "3", "3").code()).isEqualTo(2);
         assertThat(members("add", "4", "--quorums", "3").code()).isEqualTo(2);
     }
@@ -105,9 +106,9 @@ class MembersCommandTest {
     @Order(Integer.MAX_VALUE)
     void a_member_is_replaced() throws IOException {
         live.join(4);
-        Said said = members("replace", "3", "4", "--json", "--again", "77");
-        assertThat(said.code()).as(said.err()).isZero();
-        assertThat(said.out().strip()).isEqualTo("{\"change\":77,\"members\":[1,2,4]}");
+        CommandOutput result = members("replace", "3", "4", "--json", "--again", "77");
+        assertThat(result.code()).as(result.err()).isZero();
+        assertThat(result.out().strip()).isEqualTo("{\"change\":77,\"members\":[1,2,4]}");
         assertThat(members("replace", "3", "4", "--again", "77").out())
                 .as("a retry of the completed change succeeds")
                 .contains("the members are 1, 2, 4");

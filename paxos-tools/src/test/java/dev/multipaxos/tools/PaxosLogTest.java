@@ -10,10 +10,10 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.disk.FileSystemDisk;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.Pinned;
-import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RecordCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ class PaxosLogTest {
 
     private static final Ballot BALLOT = new Ballot(5, 2);
 
-    static final FoundingRecord FOUNDING = new FoundingRecord(
+    static final BootstrapConfig FOUNDING = new BootstrapConfig(
             1,
             8,
             1_000,
@@ -42,9 +42,9 @@ class PaxosLogTest {
             2,
             2,
             List.of(
-                    new FoundingRecord.Founder(1, "a:1"),
-                    new FoundingRecord.Founder(2, "b:2"),
-                    new FoundingRecord.Founder(3, "c:3")));
+                    new BootstrapConfig.Founder(1, "a:1"),
+                    new BootstrapConfig.Founder(2, "b:2"),
+                    new BootstrapConfig.Founder(3, "c:3")));
 
     @TempDir
     Path temporary;
@@ -53,13 +53,13 @@ class PaxosLogTest {
 
     private Path directory;
 
-    private static Said say(String... arguments) {
-        return Said.by(new PaxosLog(), arguments);
+    private static CommandOutput paxosLog(String... arguments) {
+        return CommandOutput.run(new PaxosLog(), arguments);
     }
 
-    private Said on(String command, String... more) {
+    private CommandOutput on(String command, String... more) {
         Stream<String> all = Stream.concat(Stream.of(command, directory.toString()), Arrays.stream(more));
-        return say(all.toArray(String[]::new));
+        return paxosLog(all.toArray(String[]::new));
     }
 
     private FileStorage storage() {
@@ -84,9 +84,9 @@ class PaxosLogTest {
     void write() throws IOException {
         directory = temporary.resolve("storage");
         try (FileStorage storage = storage()) {
-            storage.open(2, FoundingRecordCodec.encode(FOUNDING));
+            storage.open(2, BootstrapConfigCodec.encode(FOUNDING));
             storage.replay((group, kind, from, to, body) -> {});
-            Bytes pinned = RecordCodec.encode(new Pinned(1, 0xabc, 0, 0));
+            Bytes pinned = RecordCodec.encode(new PeerStorageRecord(1, 0xabc, 0, 0));
             storage.append(1, RecordCodec.PINNED, 0, 0, 0, 0, pinned, Bytes.EMPTY);
             storage.sync();
             append(storage, new Record.Promised(BALLOT));
@@ -131,15 +131,15 @@ class PaxosLogTest {
     }
 
     /** Compares the output with a golden file. {@code -Dgolden.write=DIRECTORY} writes the golden files instead. */
-    private void isGolden(String name, Said said) throws IOException {
-        String text = said.out().replace(directory.toString(), "DIRECTORY");
+    private void isGolden(String name, CommandOutput result) throws IOException {
+        String text = result.out().replace(directory.toString(), "DIRECTORY");
         String written = System.getProperty("golden.write");
         if (written != null) {
             Files.writeString(Path.of(written, name), text);
         } else {
             assertThat(text).isEqualTo(golden(name));
         }
-        assertThat(said.code()).isZero();
+        assertThat(result.code()).isZero();
     }
 
     @Test
@@ -207,15 +207,15 @@ class PaxosLogTest {
         int offset = Integer.parseInt(line.substring(line.indexOf(':') + 1, line.indexOf(' ')));
         flip(first, offset + 50);
 
-        Said said = on("verify");
-        assertThat(said.code()).isEqualTo(1);
-        assertThat(said.out())
+        CommandOutput result = on("verify");
+        assertThat(result.code()).isEqualTo(1);
+        assertThat(result.out())
                 .contains(first.getFileName() + ": offset " + offset + ": the record is not what was written")
                 .contains("DAMAGED: 2 segments");
         assertThat(on("verify", "--json").out())
                 .contains("\"whole\":false")
                 .contains("\"file\":\"" + first.getFileName() + "\",\"offset\":" + offset);
-        Said dump = on("dump");
+        CommandOutput dump = on("dump");
         assertThat(dump.code()).isEqualTo(1);
         assertThat(dump.out()).contains("DAMAGED: " + first.getFileName()).contains(" slot 4 Chosen");
         assertThat(on("inspect").code()).isEqualTo(1);
@@ -223,14 +223,14 @@ class PaxosLogTest {
 
     @Test
     void old_records_in_a_recycled_segment_are_neither_corruption_nor_a_torn_tail() throws IOException {
-        Path last = useAgain();
+        Path last = recycleSegment();
         assertThat(Files.readAllBytes(last)[76]).isEqualTo((byte) 1);
-        Said said = on("verify");
-        assertThat(said.code()).as(said.out()).isZero();
+        CommandOutput result = on("verify");
+        assertThat(result.code()).as(result.out()).isZero();
         assertThat(on("dump").out()).contains(" slot 28 Chosen").doesNotContain(" slot 4 Chosen");
 
         flip(last, 8_192 + 200);
-        Said damaged = on("verify");
+        CommandOutput damaged = on("verify");
         assertThat(damaged.code()).isEqualTo(1);
         assertThat(damaged.out()).contains(last.getFileName() + ": offset 8");
 
@@ -241,9 +241,9 @@ class PaxosLogTest {
     }
 
     /** Trims the journal and appends records until a segment is recycled. {@return the last segment} */
-    private Path useAgain() throws IOException {
+    private Path recycleSegment() throws IOException {
         try (FileStorage storage = storage()) {
-            storage.open(2, FoundingRecordCodec.encode(FOUNDING));
+            storage.open(2, BootstrapConfigCodec.encode(FOUNDING));
             storage.replay((group, kind, from, to, body) -> {});
             for (int slot = 5; slot <= 28; slot++) {
                 append(storage, new Record.Chosen(slot, new Value.Batch(slot, Bytes.wrap(new byte[2_000]))));
@@ -288,9 +288,9 @@ class PaxosLogTest {
                 int used = name.startsWith("journal") ? 84 : 60;
                 int at = random.nextInt(used);
                 flip(file, at);
-                Said said = on("verify");
-                assertThat(said.code()).as("%s byte %s", name, at).isEqualTo(1);
-                assertThat(said.out()).contains(name + ": offset ");
+                CommandOutput result = on("verify");
+                assertThat(result.code()).as("%s byte %s", name, at).isEqualTo(1);
+                assertThat(result.out()).contains(name + ": offset ");
                 Files.write(file, whole);
             }
         }
@@ -304,9 +304,9 @@ class PaxosLogTest {
                 .toList()) {
             byte[] bytes = Files.readAllBytes(file);
             Files.delete(file);
-            Said said = on("verify");
-            assertThat(said.code()).isEqualTo(1);
-            assertThat(said.out()).contains(file.getFileName() + ": offset 0: the file is missing");
+            CommandOutput result = on("verify");
+            assertThat(result.code()).isEqualTo(1);
+            assertThat(result.out()).contains(file.getFileName() + ": offset 0: the file is missing");
             Files.write(file, bytes);
         }
     }
@@ -325,9 +325,9 @@ class PaxosLogTest {
         Arrays.fill(bytes, end, end + 24, (byte) 7);
         Files.write(last, bytes, StandardOpenOption.WRITE);
 
-        Said said = on("verify");
-        assertThat(said.code()).isZero();
-        assertThat(said.out())
+        CommandOutput result = on("verify");
+        assertThat(result.code()).isZero();
+        assertThat(result.out())
                 .contains("a write of 24 bytes at the end was not finished")
                 .contains("whole: ");
     }
@@ -336,9 +336,9 @@ class PaxosLogTest {
     void a_directory_in_use_is_rejected_without_the_in_use_option() throws IOException {
         try (var lock = Objects.requireNonNull(new FileSystemDisk(directory).lock("LOCK"))) {
             assertThat(lock).isNotNull();
-            Said said = on("verify");
-            assertThat(said.code()).isEqualTo(2);
-            assertThat(said.err()).contains("is used by a node").contains("--in-use");
+            CommandOutput result = on("verify");
+            assertThat(result.code()).isEqualTo(2);
+            assertThat(result.err()).contains("is used by a node").contains("--in-use");
             assertThat(on("verify", "--in-use").code()).isZero();
         }
         assertThat(on("verify").code()).isZero();
@@ -346,13 +346,17 @@ class PaxosLogTest {
 
     @Test
     void invalid_arguments_are_rejected() {
-        assertThat(say("verify", temporary.toString()).code()).isEqualTo(2);
-        assertThat(say("verify", temporary.toString()).err()).contains("is not the directory of a storage");
-        assertThat(say("verify", temporary.resolve("nowhere").toString()).err()).contains("is not a directory");
+        assertThat(paxosLog("verify", temporary.toString()).code()).isEqualTo(2);
+        assertThat(paxosLog("verify", temporary.toString()).err()).contains("is not the directory of a storage");
+        assertThat(paxosLog("verify", temporary.resolve("nowhere").toString()).err())
+                .contains("is not a directory");
         assertThat(Files.exists(temporary.resolve("nowhere"))).isFalse();
-        assertThat(say().code()).isEqualTo(2);
-        assertThat(say("verify").code()).isEqualTo(2);
+        assertThat(paxosLog().code()).isEqualTo(2);
+        assertThat(paxosLog("verify").code()).isEqualTo(2);
         assertThat(on("dump", "--from", "3", "--to", "2").code()).isEqualTo(2);
-        assertThat(say("--help").out()).contains("inspect").contains("verify").contains("dump");
+        assertThat(paxosLog("--help").out())
+                .contains("inspect")
+                .contains("verify")
+                .contains("dump");
     }
 }

@@ -1,6 +1,6 @@
 package dev.multipaxos.tools;
 
-import static dev.multipaxos.tools.Said.paxos;
+import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
@@ -61,17 +61,17 @@ class RotateKeysCommandTest {
             member.propose(1L, Duration.ofSeconds(60)).join();
             Files.writeString(keys, "new " + "2".repeat(64) + "\n", StandardOpenOption.APPEND);
 
-            Said said = paxos("rotate-keys", "2,1", "--at", at, "--timeout", "60");
+            CommandOutput result = paxos("rotate-keys", "2,1", "--at", at, "--timeout", "60");
 
-            assertThat(said.code()).as(said.err()).isZero();
-            assertThat(said.out().lines())
+            assertThat(result.code()).as(result.err()).isZero();
+            assertThat(result.out().lines())
                     .containsExactly(
                             "member 2: all files are encrypted with key 'new'",
                             "member 1: all files are encrypted with key 'new'");
             assertThat(witness.status().security().encryption().neededKeys()).containsExactly("new");
 
             Files.delete(keys);
-            Said failed = paxos("rotate-keys", "1", "--at", at, "--timeout", "60");
+            CommandOutput failed = paxos("rotate-keys", "1", "--at", at, "--timeout", "60");
             assertThat(failed.code()).isEqualTo(CommandFailed.FAILED);
             assertThat(failed.err()).contains("keep its old keys", keys.toString());
             assertThat(paxos("status", "--at", at, "--timeout", "60").out()).contains("KEY_MISSING");

@@ -1,6 +1,6 @@
 package dev.multipaxos.tools;
 
-import static dev.multipaxos.tools.Said.paxos;
+import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -33,7 +33,7 @@ class StatusCommandTest {
         live.close();
     }
 
-    private Said ask(String... words) {
+    private CommandOutput ask(String... words) {
         return paxos(Stream.concat(Stream.of(words), Stream.of("--at", live.addresses.get(0), "--timeout", "60"))
                 .toArray(String[]::new));
     }
@@ -47,18 +47,18 @@ class StatusCommandTest {
 
     @Test
     void one_of_three_members_is_safe_to_stop_and_a_second_is_not() {
-        Said said = ask("safe-to-stop");
-        while (said.code() == 1) { // Retries until all members have caught up.
-            said = ask("safe-to-stop");
+        CommandOutput result = ask("safe-to-stop");
+        while (result.code() == 1) { // Retries until all members have caught up.
+            result = ask("safe-to-stop");
         }
-        assertThat(said.out()).startsWith("safe to stop one more of the members [1, 2, 3]");
+        assertThat(result.out()).startsWith("safe to stop one more of the members [1, 2, 3]");
         assertThat(ask("safe-to-stop", "1,2").code()).isEqualTo(1);
         assertThat(ask("safe-to-stop", "9").err()).contains("node 9 is no member");
 
         live.node(3).close();
-        said = ask("safe-to-stop", "2");
-        assertThat(said.code()).isEqualTo(1);
-        assertThat(said.out()).contains("NOT SAFE", "2 must not be stopped", "3 is unavailable");
+        result = ask("safe-to-stop", "2");
+        assertThat(result.code()).isEqualTo(1);
+        assertThat(result.out()).contains("NOT SAFE", "2 must not be stopped", "3 is unavailable");
         assertThat(ask("safe-to-stop", "--json").out()).startsWith("{\"safe\":false,\"unsafe\":[{\"id\":1,");
     }
 
@@ -66,22 +66,23 @@ class StatusCommandTest {
     void a_change_without_a_quorum_ends_after_the_timeout() {
         live.node(2).close();
         live.node(3).close();
-        Said said = paxos("members", "remove", "3", "--at", live.addresses.get(0), "--timeout", "2", "--within", "1h");
-        assertThat(said.code()).isEqualTo(3);
-        assertThat(said.err()).contains("no leader was found", "--again");
+        CommandOutput result =
+                paxos("members", "remove", "3", "--at", live.addresses.get(0), "--timeout", "2", "--within", "1h");
+        assertThat(result.code()).isEqualTo(3);
+        assertThat(result.err()).contains("no leader was found", "--again");
     }
 
     @Test
     void transfer_snapshot_and_status_work_against_running_members() {
         int leader = leader();
         int other = leader % 3 + 1;
-        Said said = ask("transfer", String.valueOf(other));
-        while (said.code() == 1) { // A transfer may time out on a busy machine.
-            said = ask("transfer", String.valueOf(other));
+        CommandOutput result = ask("transfer", String.valueOf(other));
+        while (result.code() == 1) { // A transfer may time out on a busy machine.
+            result = ask("transfer", String.valueOf(other));
         }
-        assertThat(said).isEqualTo(new Said(0, "member " + other + " leads" + System.lineSeparator(), ""));
+        assertThat(result).isEqualTo(new CommandOutput(0, "member " + other + " leads" + System.lineSeparator(), ""));
 
-        Said taken = ask("snapshot", "2,3", "--json");
+        CommandOutput taken = ask("snapshot", "2,3", "--json");
         assertThat(taken.code()).as(taken.err()).isZero();
         assertThat(taken.out().lines()).hasSize(2).first().asString().startsWith("{\"member\":2,\"slot\":");
         assertThat(live.node(2).status().snapshot().slot()).isPositive();
@@ -90,9 +91,9 @@ class StatusCommandTest {
         assertThat(ask("transfer", "9").code()).isEqualTo(1);
 
         live.node(3).close();
-        said = ask("status");
-        assertThat(said.code()).isEqualTo(1);
-        assertThat(said.out().lines())
+        result = ask("status");
+        assertThat(result.code()).isEqualTo(1);
+        assertThat(result.out().lines())
                 .anySatisfy(line -> assertThat(line)
                         .startsWith("1  " + live.addresses.get(0) + "  ")
                         .contains("  slot "))

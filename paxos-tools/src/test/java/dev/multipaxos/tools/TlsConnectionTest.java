@@ -1,6 +1,6 @@
 package dev.multipaxos.tools;
 
-import static dev.multipaxos.tools.Said.paxos;
+import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -56,16 +56,16 @@ class TlsConnectionTest {
             Path settings = Files.writeString(
                     files.resolve("settings"),
                     "at = " + at + "\ntimeout = 60\ncertificate = operator.pem\nkey = operator.key\ntrust = ca.pem\n");
-            Said said = paxos("members", "--config", settings.toString());
-            assertThat(said.code()).as(said.err()).isZero();
-            assertThat(said.out()).startsWith("1  " + at);
+            CommandOutput result = paxos("members", "--config", settings.toString());
+            assertThat(result.code()).as(result.err()).isZero();
+            assertThat(result.out()).startsWith("1  " + at);
 
             Files.writeString(files.resolve("operator.key"), "no key");
-            Said wrong = paxos("status", "--config", settings.toString());
+            CommandOutput wrong = paxos("status", "--config", settings.toString());
             assertThat(wrong.code()).isEqualTo(2);
             assertThat(wrong.err()).contains("operator.key");
 
-            Said without = paxos("members", "--at", at, "--timeout", "300ms");
+            CommandOutput without = paxos("members", "--at", at, "--timeout", "300ms");
             assertThat(without.code()).isEqualTo(3);
             assertThat(without.err()).contains(at + ": ");
         }

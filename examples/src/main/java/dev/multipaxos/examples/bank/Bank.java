@@ -37,7 +37,7 @@ public final class Bank implements Callable<Integer> {
     private static final String TOTAL = "1000000";
     private static final int KILLED_AFTER = 5;
     private static final int STARTED_AFTER = 8;
-    private static final int PATIENCE_SECONDS = 120;
+    private static final int TIMEOUT_SECONDS = 120;
 
     @Option(
             names = "--seconds",
@@ -151,7 +151,7 @@ public final class Bank implements Callable<Integer> {
 
     private ServerProcess leader() {
         return members.stream()
-                .filter(member -> said(member).endsWith(" leads"))
+                .filter(member -> lastReport(member).endsWith(" leads"))
                 .findFirst()
                 .orElse(members.get(0));
     }
@@ -159,11 +159,11 @@ public final class Bank implements Callable<Integer> {
     /** {@return the total that each member last reported for its own replica} */
     private String totals() {
         return members.stream()
-                .map(member -> member.isAlive() ? said(member).replaceAll("total (\\d+).*", "$1") : "-")
+                .map(member -> member.isAlive() ? lastReport(member).replaceAll("total (\\d+).*", "$1") : "-")
                 .collect(Collectors.joining(" "));
     }
 
-    private static String said(ServerProcess member) {
+    private static String lastReport(ServerProcess member) {
         List<String> lines = member.output()
                 .lines()
                 .filter(line -> line.startsWith("total "))
@@ -173,9 +173,9 @@ public final class Bank implements Callable<Integer> {
 
     /** Waits until all replicas are equal and have the full total. */
     private boolean awaitEqual(PrintWriter out, String what) throws InterruptedException {
-        for (int i = 0; i < PATIENCE_SECONDS; i++) {
+        for (int i = 0; i < TIMEOUT_SECONDS; i++) {
             List<String> copies = members.stream()
-                    .map(member -> said(member).replaceAll(" (leads|follows)$", ""))
+                    .map(member -> lastReport(member).replaceAll(" (leads|follows)$", ""))
                     .distinct()
                     .toList();
             if (copies.size() == 1 && copies.get(0).startsWith("total " + TOTAL)) {
@@ -184,7 +184,7 @@ public final class Bank implements Callable<Integer> {
             }
             Thread.sleep(1_000);
         }
-        members.forEach(member -> out.println("member " + (members.indexOf(member) + 1) + ": " + said(member)));
+        members.forEach(member -> out.println("member " + (members.indexOf(member) + 1) + ": " + lastReport(member)));
         return false;
     }
 

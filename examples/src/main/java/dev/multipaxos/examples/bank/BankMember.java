@@ -46,7 +46,7 @@ public final class BankMember {
             input.setDaemon(true);
             input.start();
             do {
-                say(database);
+                printStatus(database);
                 input.join(SECOND_MILLIS);
             } while (input.isAlive());
         }
@@ -62,7 +62,7 @@ public final class BankMember {
     }
 
     /** Prints the total and a digest of the local replica, without contacting other members. */
-    private static void say(SqlDatabase database) {
+    private static void printStatus(SqlDatabase database) {
         List<SqlRow> balances = database.query(Consistency.LOCAL, "SELECT balance FROM account ORDER BY id");
         long total = balances.stream().mapToLong(row -> row.getLong("balance")).sum();
         System.out.printf(

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 /** Three member processes, one of which stays offline until it can no longer catch up from the others' journals. */
 final class BigCluster implements AutoCloseable {
     /** The id of the member that goes offline. */
-    static final int AWAY = 3;
+    static final int OFFLINE = 3;
 
     /** The id of a member that can replace the offline member. */
     static final int NEW = 4;
@@ -30,8 +30,8 @@ final class BigCluster implements AutoCloseable {
     private static final int SNAPSHOT_EVERY_MIB = 4;
     private static final int COMMAND_BYTES = 4 << 10;
     private static final int COMMANDS_AT_ONCE = 256;
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final int QUIET_LOOKS = 10;
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final int QUIET_POLLS = 10;
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     private final Path directory;
@@ -101,7 +101,7 @@ final class BigCluster implements AutoCloseable {
     private List<Path> files(Predicate<String> names) throws IOException {
         List<Path> found = new ArrayList<>();
         for (int id = 1; id <= MEMBERS; id++) {
-            if (id != AWAY) {
+            if (id != OFFLINE) {
                 try (var files = Files.list(directory.resolve("member-" + id))) {
                     files.filter(file -> names.test(file.getFileName().toString()))
                             .forEach(found::add);
@@ -145,8 +145,8 @@ final class BigCluster implements AutoCloseable {
 
     /** Waits until no online member is writing a snapshot. No client may write during the wait. */
     void awaitNoSnapshot() throws IOException {
-        for (int quiet = 0; quiet < QUIET_LOOKS; quiet++) {
-            LockSupport.parkNanos(LOOK_NANOS);
+        for (int quiet = 0; quiet < QUIET_POLLS; quiet++) {
+            LockSupport.parkNanos(POLL_NANOS);
             if (!files(name -> name.endsWith(".snap.new")).isEmpty()) {
                 quiet = -1;
             }

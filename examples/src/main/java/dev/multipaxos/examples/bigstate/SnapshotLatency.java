@@ -86,7 +86,7 @@ final class SnapshotLatency implements Callable<Integer> {
             cluster.start();
             try (PaxosClient<Bytes, Long> client = cluster.client(1, 2)) {
                 client.propose(Bytes.wrap(new byte[COMMAND_BYTES])).join();
-                cluster.server(BigCluster.AWAY).kill();
+                cluster.server(BigCluster.OFFLINE).kill();
                 cluster.outgrowJournals(client);
                 cluster.awaitNoSnapshot();
                 measure(client, () -> false, seconds); // Warm up the JIT compilers.
@@ -104,8 +104,11 @@ final class SnapshotLatency implements Callable<Integer> {
                     replace(out, cluster, client);
                     return 0;
                 }
-                cluster.server(BigCluster.AWAY).start();
-                report(out, "starting member 3", measure(client, () -> says(cluster, FETCHING), Integer.MAX_VALUE));
+                cluster.server(BigCluster.OFFLINE).start();
+                report(
+                        out,
+                        "starting member 3",
+                        measure(client, () -> hasLogged(cluster, FETCHING), Integer.MAX_VALUE));
                 long begun = System.nanoTime();
                 report(out, "fetching a snapshot", measure(client, () -> isInstalled(cluster), Integer.MAX_VALUE));
                 out.printf("%d MiB were sent and installed in %.1f s%n", stateMib, (System.nanoTime() - begun) / 1e9);
@@ -115,13 +118,13 @@ final class SnapshotLatency implements Callable<Integer> {
     }
 
     private void replace(PrintWriter out, BigCluster cluster, PaxosClient<Bytes, Long> client) {
-        Replacement replacement = new Replacement(BigCluster.AWAY, BigCluster.NEW, System.nanoTime());
+        Replacement replacement = new Replacement(BigCluster.OFFLINE, BigCluster.NEW, System.nanoTime());
         cluster.server(BigCluster.NEW).start();
-        MembershipChange change = client.members().replace(BigCluster.AWAY, BigCluster.NEW);
+        MembershipChange change = client.members().replace(BigCluster.OFFLINE, BigCluster.NEW);
         Histogram meanwhile = measure(
                 client,
                 () -> {
-                    replacement.look(change.progress().stage(), System.nanoTime());
+                    replacement.recordStage(change.progress().stage(), System.nanoTime());
                     return change.future().isDone();
                 },
                 Integer.MAX_VALUE);
@@ -131,11 +134,11 @@ final class SnapshotLatency implements Callable<Integer> {
     }
 
     static boolean isInstalled(BigCluster cluster) {
-        return says(cluster, INSTALLED);
+        return hasLogged(cluster, INSTALLED);
     }
 
-    private static boolean says(BigCluster cluster, String words) {
-        return cluster.server(BigCluster.AWAY).output().contains(words);
+    private static boolean hasLogged(BigCluster cluster, String words) {
+        return cluster.server(BigCluster.OFFLINE).output().contains(words);
     }
 
     /** Returns how many snapshots the online members have taken. */

@@ -80,8 +80,8 @@ public final class CounterMember {
     }
 
     private void serve(HttpServer http) {
-        http.createContext("/live", exchange -> tell(exchange, isLive()));
-        http.createContext("/ready", exchange -> tell(exchange, isReady()));
+        http.createContext("/live", exchange -> respondToProbe(exchange, isLive()));
+        http.createContext("/ready", exchange -> respondToProbe(exchange, isReady()));
         http.createContext("/whole", this::whole);
         http.createContext("/add", this::add);
         http.setExecutor(Executors.newCachedThreadPool()); // A slow probe must not block other requests.
@@ -124,7 +124,7 @@ public final class CounterMember {
     }
 
     /** Responds to a probe, which checks only the status code. The body is for operators. */
-    private void tell(HttpExchange exchange, boolean isSo) throws IOException {
+    private void respondToProbe(HttpExchange exchange, boolean isSo) throws IOException {
         answer(exchange, isSo ? 200 : 503, node.status());
     }
 

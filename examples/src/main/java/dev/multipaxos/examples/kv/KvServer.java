@@ -185,7 +185,7 @@ final class KvServer implements Callable<Integer> {
             problems.add("--bind '" + bind + "' must look like host:port");
         }
         if (!problems.isEmpty()) {
-            throw wrong(problems);
+            throw invalidConfiguration(problems);
         }
         return membership;
     }
@@ -241,13 +241,13 @@ final class KvServer implements Callable<Integer> {
         try {
             return builder.start();
         } catch (PaxosException.InvalidConfiguration e) {
-            throw wrong(e.problems());
+            throw invalidConfiguration(e.problems());
         } catch (PaxosException.StartFailed e) {
             throw new CommandFailed(Kv.FAILED, name() + " could not start: " + e.getMessage());
         }
     }
 
-    private CommandFailed wrong(List<String> problems) {
+    private CommandFailed invalidConfiguration(List<String> problems) {
         return new CommandFailed(
                 Kv.USAGE, name() + " has an invalid configuration:\n  - " + String.join("\n  - ", problems));
     }

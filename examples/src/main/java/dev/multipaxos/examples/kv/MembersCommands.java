@@ -57,8 +57,8 @@ final class MembersCommands implements Callable<Integer> {
 
     /** The options and logic that all membership changes share. */
     static final class Change {
-        private static final long LOOK_MILLIS = 100;
-        private static final long LOOKS_PER_LINE = 10; // Applies while only the slot count changes.
+        private static final long POLL_MILLIS = 100;
+        private static final long POLLS_PER_LINE = 10; // Applies while only the slot count changes.
 
         @Mixin
         private Connection connection;
@@ -85,14 +85,14 @@ final class MembersCommands implements Callable<Integer> {
                 for (long looks = 1; !wanted.future().isDone(); looks++) {
                     Progress now = wanted.progress();
                     boolean isNews = now.stage() != said.stage() || now.node() != said.node();
-                    if (isNews || (!now.equals(said) && looks % LOOKS_PER_LINE == 0)) {
+                    if (isNews || (!now.equals(said) && looks % POLLS_PER_LINE == 0)) {
                         out.println(describe(now));
                         said = now;
                     }
-                    Thread.sleep(LOOK_MILLIS);
+                    Thread.sleep(POLL_MILLIS);
                 }
-                out.println("Done: the members are " + words(wanted.future().join())
-                        + (removed.isEmpty() ? "" : ". The data of server " + words(removed) + " can be deleted"));
+                out.println("Done: the members are " + joinIds(wanted.future().join())
+                        + (removed.isEmpty() ? "" : ". The data of server " + joinIds(removed) + " can be deleted"));
                 return Kv.OK;
             } catch (IllegalArgumentException e) {
                 throw new CommandFailed(Kv.USAGE, String.valueOf(e.getMessage()));
@@ -121,7 +121,7 @@ final class MembersCommands implements Callable<Integer> {
             };
         }
 
-        private static String words(Set<Integer> nodes) {
+        private static String joinIds(Set<Integer> nodes) {
             return new TreeSet<>(nodes).stream().map(String::valueOf).collect(Collectors.joining(", "));
         }
     }

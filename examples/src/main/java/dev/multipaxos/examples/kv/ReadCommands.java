@@ -151,7 +151,7 @@ final class ReadCommands {
                         KvAnswer answer = connection.read(client, false, new KvCommand.GetUnlessSeen(key, seen));
                         reachable = true;
                         if (!(answer instanceof KvAnswer.Unchanged)) {
-                            seen = tell(answer);
+                            seen = printChange(answer);
                             pauseMillis = PAUSE_MILLIS_MIN;
                             if (++changes == changesMax) {
                                 return Kv.OK;
@@ -172,7 +172,7 @@ final class ReadCommands {
             }
         }
 
-        private long tell(KvAnswer answer) {
+        private long printChange(KvAnswer answer) {
             PrintWriter out = spec.commandLine().getOut();
             if (answer instanceof KvAnswer.Found found) {
                 out.println(found.revision() + "\t" + found.value());

@@ -12,21 +12,22 @@ import java.util.Optional;
 /** Checks the invariants after the clients have exited. Used by one thread. */
 final class Audit {
     private final Ranges client;
-    private final Patience patience;
+    private final ConditionPoller conditionPoller;
     private final PrintWriter out;
     private List<RangeStatus> ranges = List.of();
 
-    Audit(Ranges client, Patience patience, PrintWriter out) {
+    Audit(Ranges client, ConditionPoller conditionPoller, PrintWriter out) {
         this.client = client;
-        this.patience = patience;
+        this.conditionPoller = conditionPoller;
         this.out = out;
     }
 
     /** Prints the checks that pass, and returns the violations. */
     List<String> run(Books books, Tally tally) throws InterruptedException {
         List<String> wrong = new ArrayList<>();
-        awaitRest(); // Check this first, because a transaction would clean up any keys that a dead client still holds.
-        Books.Closing closing = patience.get("a transaction to read the total", () -> Optional.of(books.closing()));
+        awaitIdle(); // Check this first, because a transaction would clean up any keys that a dead client still holds.
+        Books.Closing closing =
+                conditionPoller.get("a transaction to read the total", () -> Optional.of(books.closing()));
         if (closing.total().addsUp()) {
             out.println("the total read by a transaction: " + closing.total());
         } else {
@@ -60,20 +61,20 @@ final class Audit {
         return wrong;
     }
 
-    private void awaitRest() throws InterruptedException {
+    private void awaitIdle() throws InterruptedException {
         try {
-            patience.await("all ranges to respond, with no held keys, pending decisions or splits", () -> {
+            conditionPoller.await("all ranges to respond, with no held keys, pending decisions or splits", () -> {
                 ranges = client.status();
-                return ranges.stream().allMatch(Audit::rests);
+                return ranges.stream().allMatch(Audit::isIdle);
             });
             out.println("no held keys or pending decisions remain in any of the " + ranges.size() + " ranges");
-        } catch (Wrong e) {
-            throw new Wrong(e.getMessage() + "; ranges that are not idle: "
-                    + ranges.stream().filter(range -> !rests(range)).toList());
+        } catch (LedgerFailure e) {
+            throw new LedgerFailure(e.getMessage() + "; ranges that are not idle: "
+                    + ranges.stream().filter(range -> !isIdle(range)).toList());
         }
     }
 
-    private static boolean rests(RangeStatus range) {
+    private static boolean isIdle(RangeStatus range) {
         return range.answers() && range.held() == 0 && range.decided() == 0 && !range.transferring();
     }
 }

@@ -69,10 +69,10 @@ public final class Ledger implements Callable<Integer> {
         List<String> wrong;
         try (processes) {
             wrong = run(processes, directory, out);
-        } catch (Wrong e) {
+        } catch (LedgerFailure e) {
             wrong = List.of(String.valueOf(e.getMessage()));
         } finally {
-            dismiss(cleaner);
+            removeCleaner(cleaner);
         }
         if (wrong.isEmpty()) {
             clean(processes, directory);
@@ -101,24 +101,24 @@ public final class Ledger implements Callable<Integer> {
                 RangesPage page = RangesPage.of(client, "0")) {
             out.println("Watch the ranges at " + page.address());
             Books books = new Books(client);
-            Onlooker onlooker = new Onlooker(client, books, processes, out);
-            Patience patience = new Patience(() -> {
+            LedgerMonitor ledgerMonitor = new LedgerMonitor(client, books, processes, out);
+            ConditionPoller conditionPoller = new ConditionPoller(() -> {
                 processes.check();
-                onlooker.check();
+                ledgerMonitor.check();
             });
-            try (onlooker) {
-                patience.await("the accounts to be created", () -> {
+            try (ledgerMonitor) {
+                conditionPoller.await("the accounts to be created", () -> {
                     books.open();
                     return true;
                 });
                 out.println("Each line shows the total from a view and the leader of each range in key order; ["
                         + " ] marks the hot account's range, and * a range that is splitting");
-                onlooker.start();
-                new Story(processes, onlooker, patience, out).tell(seconds);
+                ledgerMonitor.start();
+                new LedgerScenario(processes, ledgerMonitor, conditionPoller, out).runFor(seconds);
             }
-            onlooker.check();
-            out.println("all " + onlooker.views() + " views have added up");
-            return new Audit(client, patience, out).run(books, processes.tally());
+            ledgerMonitor.check();
+            out.println("all " + ledgerMonitor.views() + " views have added up");
+            return new Audit(client, conditionPoller, out).run(books, processes.tally());
         }
     }
 
@@ -126,7 +126,7 @@ public final class Ledger implements Callable<Integer> {
      * Removes the shutdown hook. After Ctrl-C this blocks until the JVM exits, so that the processes that the hook
      * killed are not reported as a failure.
      */
-    private static void dismiss(Thread cleaner) throws InterruptedException {
+    private static void removeCleaner(Thread cleaner) throws InterruptedException {
         try {
             Runtime.getRuntime().removeShutdownHook(cleaner);
         } catch (IllegalStateException exiting) {

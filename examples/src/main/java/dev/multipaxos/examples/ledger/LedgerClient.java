@@ -23,7 +23,7 @@ public final class LedgerClient {
 
     // The pauses limit the load, and therefore the number of ranges, regardless of the machine's speed.
     private static final long TRANSFER_PAUSE_MILLIS = 150;
-    private static final long LOOK_PAUSE_MILLIS = 80;
+    private static final long READ_PAUSE_MILLIS = 80;
 
     private final Books books;
     private final Random random = new Random();
@@ -51,7 +51,7 @@ public final class LedgerClient {
     }
 
     private void work(String name) throws IOException, InterruptedException {
-        List<Thread> threads = new ArrayList<>(List.of(repeat(this::look, LOOK_PAUSE_MILLIS)));
+        List<Thread> threads = new ArrayList<>(List.of(repeat(this::readBalances, READ_PAUSE_MILLIS)));
         for (int i = 1; i <= TELLERS; i++) {
             String teller = name + "." + i;
             threads.add(repeat(() -> transfer(teller), TRANSFER_PAUSE_MILLIS));
@@ -78,23 +78,23 @@ public final class LedgerClient {
         int one = random.nextBoolean() ? Books.HOT : random.nextInt(Books.ACCOUNTS);
         int other = (one + random.nextInt(1, Books.ACCOUNTS)) % Books.ACCOUNTS;
         boolean pays = random.nextBoolean();
-        say(Step.BEGUN, teller);
+        printStep(Step.BEGUN, teller);
         try {
             books.transfer(teller, pays ? one : other, pays ? other : one, random.nextInt(1, AMOUNT_MAX + 1));
-            say(Step.ACKNOWLEDGED, teller);
+            printStep(Step.ACKNOWLEDGED, teller);
         } catch (PaxosException e) {
             System.err.println(teller + ": " + e);
-            say(e.mayHaveBeenApplied() ? Step.UNKNOWN : Step.FAILED, teller);
+            printStep(e.mayHaveBeenApplied() ? Step.UNKNOWN : Step.FAILED, teller);
         } catch (RangesException e) {
             System.err.println(teller + ": " + e);
-            say(Step.FAILED, teller);
+            printStep(Step.FAILED, teller);
         }
     }
 
     /**
      * Reads balances. Reads need no disk, so they keep the hot range busy enough to split even if transfers are slow.
      */
-    private void look() {
+    private void readBalances() {
         try {
             books.balance(Books.HOT);
             books.balance(random.nextInt(Books.ACCOUNTS));
@@ -103,7 +103,7 @@ public final class LedgerClient {
         }
     }
 
-    private static void say(Step step, String teller) {
+    private static void printStep(Step step, String teller) {
         System.out.print(step + " " + teller + "\n"); // One write, so that a kill cannot leave a partial line.
         System.out.flush();
     }

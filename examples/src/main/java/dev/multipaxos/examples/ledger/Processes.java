@@ -73,7 +73,7 @@ final class Processes implements AutoCloseable {
 
     private String start(String name, List<String> program) {
         if (isClosed) {
-            throw new Wrong("the ledger is shutting down");
+            throw new LedgerFailure("the ledger is shutting down");
         }
         Path log = directory.resolve(name + ".log");
         ServerProcess process = new ServerProcess(JAVA_OPTIONS, program, directory, log);
@@ -97,7 +97,7 @@ final class Processes implements AutoCloseable {
         int code = process.exitCode();
         kill(name);
         if (code != 0) {
-            throw new Wrong(name + " exited with code " + code + " during its shutdown");
+            throw new LedgerFailure(name + " exited with code " + code + " during its shutdown");
         }
     }
 
@@ -128,7 +128,7 @@ final class Processes implements AutoCloseable {
 
     private synchronized Running get(String name) {
         if (isClosed) {
-            throw new Wrong("the ledger is shutting down");
+            throw new LedgerFailure("the ledger is shutting down");
         }
         return Objects.requireNonNull(running.get(name), name);
     }
@@ -137,7 +137,7 @@ final class Processes implements AutoCloseable {
     synchronized void check() {
         running.forEach((name, one) -> {
             if (!one.process.isAlive()) {
-                throw new Wrong(name + " exited unexpectedly with code " + one.process.exitCode());
+                throw new LedgerFailure(name + " exited unexpectedly with code " + one.process.exitCode());
             }
         });
     }

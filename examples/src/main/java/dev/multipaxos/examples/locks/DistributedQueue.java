@@ -57,9 +57,9 @@ public final class DistributedQueue {
      */
     @SuppressWarnings("FutureReturnValueIgnored") // A late item is returned asynchronously.
     public Optional<Item> take(Duration patience) throws InterruptedException {
-        Patience left = new Patience(patience);
+        WaitDeadline left = new WaitDeadline(patience);
         do {
-            CompletableFuture<Reply> asked = client.propose(Request.of(Request.Kind.TAKE, name), Place.OPEN);
+            CompletableFuture<Reply> asked = client.propose(Request.of(Request.Kind.TAKE, name), Place.NO_TIMEOUT);
             Reply taken = Reply.NONE;
             try {
                 taken = left.await(asked, Reply.NONE).checked();
@@ -76,7 +76,7 @@ public final class DistributedQueue {
         return Optional.empty();
     }
 
-    private void awaitNext(Patience left) throws InterruptedException {
+    private void awaitNext(WaitDeadline left) throws InterruptedException {
         CompletableFuture<Boolean> there = new CompletableFuture<>();
         Request next = Request.of(Request.Kind.NEXT, name);
         Watch watch = client.watch(next, free -> {
@@ -92,7 +92,7 @@ public final class DistributedQueue {
     @SuppressWarnings("FutureReturnValueIgnored") // If this fails, the session's end returns the item.
     private void giveBack(Reply late) {
         if (late.number() > 0) {
-            client.propose(Request.of(Request.Kind.RETURN, name, late.number()), Place.OPEN);
+            client.propose(Request.of(Request.Kind.RETURN, name, late.number()), Place.NO_TIMEOUT);
         }
     }
 
@@ -104,7 +104,7 @@ public final class DistributedQueue {
      *     the item is redelivered
      */
     public CompletableFuture<Boolean> done(Item item) {
-        return client.propose(Request.of(Request.Kind.REMOVE, name, item.number()), Place.OPEN)
+        return client.propose(Request.of(Request.Kind.REMOVE, name, item.number()), Place.NO_TIMEOUT)
                 .thenApply(removed -> removed.number() != 0);
     }
 }

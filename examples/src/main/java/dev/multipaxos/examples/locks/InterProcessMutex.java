@@ -43,7 +43,7 @@ public final class InterProcessMutex {
         if (place != null) {
             throw new IllegalStateException(name + " is held by this object already: release it first");
         }
-        Patience left = new Patience(patience);
+        WaitDeadline left = new WaitDeadline(patience);
         do {
             Place next = new Place(client, name);
             try {

@@ -57,7 +57,7 @@ public final class LeaderLatch implements AutoCloseable {
      * @throws java.util.concurrent.CompletionException if the client rejects the request or is closed
      */
     public boolean await(Duration patience) throws InterruptedException {
-        Patience left = new Patience(patience);
+        WaitDeadline left = new WaitDeadline(patience);
         while (!left.await(place.turn(), false)) {
             if (left.isOver()) {
                 return false;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LockService implements StateMachine<Request, Reply> {
 
-    private static final long NOBODY = 0;
+    private static final long NO_SESSION = 0;
 
     /** Either a place in a line, whose item is null, or an item in a queue, which a session may hold. */
     private record Entry(@Nullable String item, long session) {}
@@ -36,11 +36,11 @@ public final class LockService implements StateMachine<Request, Reply> {
     public Reply apply(Context at, Request request) {
         long session = at.session();
         return switch (request.kind()) {
-            case ENTER -> session == NOBODY ? Reply.NOT_YET : add(request, new Entry(null, session));
-            case PUT -> add(request, new Entry(request.item(), NOBODY));
-            case TAKE -> session == NOBODY ? Reply.NOT_YET : take(request, session);
+            case ENTER -> session == NO_SESSION ? Reply.NOT_YET : add(request, new Entry(null, session));
+            case PUT -> add(request, new Entry(request.item(), NO_SESSION));
+            case TAKE -> session == NO_SESSION ? Reply.NOT_YET : take(request, session);
             case REMOVE -> replace(request, session, null);
-            case RETURN -> replace(request, session, NOBODY);
+            case RETURN -> replace(request, session, NO_SESSION);
             case SERVED, NEXT -> query(request);
         };
     }
@@ -65,7 +65,7 @@ public final class LockService implements StateMachine<Request, Reply> {
     public void sessionEnded(Context at, long session) {
         for (SortedMap<Long, Entry> all : entries.values()) {
             all.values().removeIf(entry -> entry.session() == session && entry.item() == null);
-            all.replaceAll((number, entry) -> entry.session() == session ? new Entry(entry.item(), NOBODY) : entry);
+            all.replaceAll((number, entry) -> entry.session() == session ? new Entry(entry.item(), NO_SESSION) : entry);
         }
         entries.values().removeIf(Map::isEmpty);
     }
@@ -92,7 +92,7 @@ public final class LockService implements StateMachine<Request, Reply> {
 
     private static long free(SortedMap<Long, Entry> all) {
         return all.entrySet().stream()
-                .filter(each -> each.getValue().session() == NOBODY)
+                .filter(each -> each.getValue().session() == NO_SESSION)
                 .mapToLong(Map.Entry::getKey)
                 .findFirst()
                 .orElse(0);
@@ -104,7 +104,7 @@ public final class LockService implements StateMachine<Request, Reply> {
     private Reply replace(Request request, long session, @Nullable Long next) {
         SortedMap<Long, Entry> all = all(request);
         Entry present = all.get(request.number());
-        if (session == NOBODY || present == null || present.session() != session) {
+        if (session == NO_SESSION || present == null || present.session() != session) {
             return Reply.NONE;
         }
         if (next == null || present.item() == null) { // A place in a line cannot be reassigned.

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 final class Place implements AutoCloseable {
 
     /** An effectively infinite timeout. Closing the client ends its pending requests and its session. */
-    static final Duration OPEN = Duration.ofDays(365);
+    static final Duration NO_TIMEOUT = Duration.ofDays(365);
 
     private final PaxosClient<Request, Reply> client;
     private final String name;
@@ -27,10 +27,11 @@ final class Place implements AutoCloseable {
     Place(PaxosClient<Request, Reply> client, String name) {
         this.client = client;
         this.name = name;
-        this.number = client.propose(Request.of(Request.Kind.ENTER, name), OPEN)
+        this.number = client.propose(Request.of(Request.Kind.ENTER, name), NO_TIMEOUT)
                 .thenApply(reply -> reply.checked().number());
         this.watch = client.watch(
-                Request.of(Request.Kind.SERVED, name), served -> number.thenAccept(own -> look(own, served.number())));
+                Request.of(Request.Kind.SERVED, name),
+                served -> number.thenAccept(own -> onServed(own, served.number())));
         number.whenComplete((own, failure) -> {
             if (failure != null) {
                 fail(failure.getCause() == null ? failure : failure.getCause());
@@ -38,7 +39,7 @@ final class Place implements AutoCloseable {
         });
     }
 
-    private void look(long own, long served) {
+    private void onServed(long own, long served) {
         if (served >= own) {
             turn.complete(served == own);
         }
@@ -80,7 +81,7 @@ final class Place implements AutoCloseable {
     /** Leaves the line. The returned future completes with whether the place still existed. */
     CompletableFuture<Boolean> leave() {
         watch.close();
-        return number.thenCompose(own -> client.propose(Request.of(Request.Kind.REMOVE, name, own), OPEN))
+        return number.thenCompose(own -> client.propose(Request.of(Request.Kind.REMOVE, name, own), NO_TIMEOUT))
                 .thenApply(removed -> removed.number() != 0);
     }
 

@@ -66,8 +66,8 @@ public record Request(Kind kind, String name, long number, String item) {
         long number = in.getLong();
         int nameBytes = in.getInt();
         if (kind < 0 || kind >= KINDS.size() || nameBytes < 0 || nameBytes > in.remaining()) {
-            throw new IllegalArgumentException("invalid lock service request: kind " + kind + ", a name of "
-                    + nameBytes + " bytes, " + in.remaining() + " bytes left");
+            throw new IllegalArgumentException("invalid lock service request: kind " + kind + ", a name of " + nameBytes
+                    + " bytes, " + in.remaining() + " bytes left");
         }
         int end = HEAD_BYTES + nameBytes;
         return new Request(

@@ -14,12 +14,12 @@ class BankIT {
 
     @Test
     void no_money_is_lost_when_the_leader_is_killed(@TempDir Path directory) {
-        StringWriter said = new StringWriter();
-        PrintWriter out = new PrintWriter(said, true);
+        StringWriter output = new StringWriter();
+        PrintWriter out = new PrintWriter(output, true);
         int code =
                 Bank.commandLine(out, out).execute("--seconds", "9", "--clients", "4", "--dir", directory.toString());
-        assertThat(code).as(said.toString()).isZero();
-        assertThat(said.toString())
+        assertThat(code).as(output.toString()).isZero();
+        assertThat(output.toString())
                 .containsPattern("member [123], which led, is killed")
                 .containsPattern("all members hold the same: total 1000000 digest [0-9a-f]{8}");
     }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Streams a 200 MB snapshot through processes with 64 MB of heap: it is written, sent, installed and restored. */
 class BigSnapshotIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int HEAP_MIB = 64;
     private static final int STATE_MIB = 200;
     private static final int UNTHROTTLED_MIB = 1_024;
@@ -29,25 +29,25 @@ class BigSnapshotIT {
         try (BigCluster cluster = new BigCluster(directory, HEAP_MIB, STATE_MIB, UNTHROTTLED_MIB)) {
             cluster.start();
             try (PaxosClient<Bytes, Long> client = cluster.client(1, 2);
-                    PaxosClient<Bytes, Long> late = cluster.client(BigCluster.AWAY)) {
+                    PaxosClient<Bytes, Long> late = cluster.client(BigCluster.OFFLINE)) {
                 client.propose(Bytes.wrap(new byte[1])).join();
-                cluster.server(BigCluster.AWAY).kill();
+                cluster.server(BigCluster.OFFLINE).kill();
                 long executed = cluster.outgrowJournals(client);
-                cluster.server(BigCluster.AWAY).start();
-                await("the snapshot is installed").atMost(PATIENCE).until(() -> {
-                    assertThat(cluster.server(BigCluster.AWAY).isAlive())
+                cluster.server(BigCluster.OFFLINE).start();
+                await("the snapshot is installed").atMost(TIMEOUT).until(() -> {
+                    assertThat(cluster.server(BigCluster.OFFLINE).isAlive())
                             .as(
                                     "member %d, with output %s",
-                                    BigCluster.AWAY,
-                                    cluster.server(BigCluster.AWAY).output())
+                                    BigCluster.OFFLINE,
+                                    cluster.server(BigCluster.OFFLINE).output())
                             .isTrue();
                     return SnapshotLatency.isInstalled(cluster);
                 });
                 assertThat(late.read(Consistency.LINEARIZABLE, Bytes.EMPTY).join())
                         .isEqualTo(executed);
 
-                cluster.server(BigCluster.AWAY).kill(); // now restore from the member's own disk
-                cluster.server(BigCluster.AWAY).start();
+                cluster.server(BigCluster.OFFLINE).kill(); // now restore from the member's own disk
+                cluster.server(BigCluster.OFFLINE).start();
                 assertThat(late.read(Consistency.LINEARIZABLE, Bytes.EMPTY).join())
                         .isEqualTo(executed);
             }

@@ -27,12 +27,12 @@ import org.junit.jupiter.api.io.TempDir;
  * SIGTERM, and restart on their volumes at other addresses. A hosts file replaces DNS.
  */
 class CounterMemberIT {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int MEMBERS = 3;
     private static final int TERMINATED = 128 + 15; // exit code after SIGTERM
 
     private final HttpClient http =
-            HttpClient.newBuilder().connectTimeout(PATIENCE).build();
+            HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
     private final List<Integer> ports = FreePorts.find(2 * MEMBERS); // member ports, then probe ports
     private final String[] hosts = {"127.0.1.1", "127.0.1.2", "127.0.1.3"}; // loopback addresses
     private final List<ServerProcess> pods = new ArrayList<>();
@@ -70,20 +70,20 @@ class CounterMemberIT {
     void members_connect_when_their_names_resolve_late_and_when_an_address_changes() throws IOException {
         IntStream.range(0, MEMBERS).forEach(this::start);
         IntStream.range(0, MEMBERS).forEach(pod -> awaitCode(pod, "live", 200));
-        assertThat(ask(0, "ready").statusCode()).isEqualTo(503);
+        assertThat(httpGet(0, "ready").statusCode()).isEqualTo(503);
         await("a log line about an unresolved name")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() -> pods.get(0).output().contains("its name cannot be resolved"));
 
         publishNames();
         IntStream.range(0, MEMBERS).forEach(pod -> awaitCode(pod, "whole", 200));
-        assertThat(ask(0, "add").body()).isEqualTo("1\n");
+        assertThat(httpGet(0, "add").body()).isEqualTo("1\n");
 
         pods.get(2).signal("TERM");
         assertThat(pods.get(2).exitCode()).isEqualTo(TERMINATED);
         assertThat(pods.get(2).output()).contains("node 3 is closed");
-        assertThat(ask(0, "whole").statusCode()).isEqualTo(503);
-        assertThat(ask(0, "add").body()).isEqualTo("2\n");
+        assertThat(httpGet(0, "whole").statusCode()).isEqualTo(503);
+        assertThat(httpGet(0, "add").body()).isEqualTo("2\n");
 
         hosts[2] = "127.0.1.33";
         publishNames();
@@ -92,20 +92,20 @@ class CounterMemberIT {
 
         pods.get(0).kill(); // the quorum now needs the member that has moved
         awaitCode(2, "ready", 200);
-        assertThat(ask(2, "add").body()).isEqualTo("3\n");
+        assertThat(httpGet(2, "add").body()).isEqualTo("3\n");
 
         emptyVolume(0);
         start(0);
         await("the member with the empty volume is refused")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() -> pods.get(0).output().contains("node 1 has lost its memory"));
         await("the refused member exits")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() -> !pods.get(0).isAlive());
 
         pods.get(1).kill();
         awaitCode(2, "ready", 503);
-        assertThat(ask(2, "live").statusCode())
+        assertThat(httpGet(2, "live").statusCode())
                 .as("a member without a quorum stays live, because a restart would not help")
                 .isEqualTo(200);
     }
@@ -142,15 +142,15 @@ class CounterMemberIT {
 
     private void awaitCode(int pod, String probe, int code) {
         await(probe + " probe of pod " + pod + " returns " + code)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .failFast("the process has exited", () -> !pods.get(pod).isAlive())
                 .ignoreExceptions() // not listening yet
-                .until(() -> ask(pod, probe).statusCode() == code);
+                .until(() -> httpGet(pod, probe).statusCode() == code);
     }
 
-    private HttpResponse<String> ask(int pod, String what) {
+    private HttpResponse<String> httpGet(int pod, String what) {
         URI address = URI.create("http://127.0.0.1:" + ports.get(MEMBERS + pod) + "/" + what);
-        HttpRequest request = HttpRequest.newBuilder(address).timeout(PATIENCE).build();
+        HttpRequest request = HttpRequest.newBuilder(address).timeout(TIMEOUT).build();
         return http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).join();
     }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HelloCounterIT {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final Pattern OUTPUT = Pattern.compile("added one: (\\d+), read back: (\\d+)");
 
     @Test
@@ -41,7 +41,7 @@ class HelloCounterIT {
         try {
             nodes.forEach(ServerProcess::start);
             await("all three nodes have printed their result")
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .failFast("a node has exited", () -> !nodes.stream().allMatch(ServerProcess::isAlive))
                     .until(() -> nodes.stream()
                             .allMatch(node -> OUTPUT.matcher(node.output()).find()));

@@ -60,7 +60,7 @@ class CompactionIT {
         Ledger ledger = new Ledger(rewrites.size());
         try (Load load = cluster.load(rewrites, ledger, OUTSTANDING)) {
             await("the end of the writes")
-                    .atMost(KvCluster.PATIENCE.multipliedBy(2))
+                    .atMost(KvCluster.TIMEOUT.multipliedBy(2))
                     .until(() -> {
                         for (int id : cluster.others(away)) {
                             assertThat(bytes(cluster.data(id)))
@@ -81,11 +81,11 @@ class CompactionIT {
                 .containsOnly(cluster.survey().status(leader).orElseThrow().contentHash());
         for (int id : cluster.addresses().keySet()) {
             await("the directory of server " + id + " is below its limit")
-                    .atMost(KvCluster.PATIENCE)
+                    .atMost(KvCluster.TIMEOUT)
                     .until(() -> bytes(cluster.data(id)) < DIRECTORY_BYTES_MAX);
             long before = heapBefore.getOrDefault(id, 0L);
             await("the heap of server " + id + " is below its limit")
-                    .atMost(KvCluster.PATIENCE)
+                    .atMost(KvCluster.TIMEOUT)
                     .untilAsserted(() -> assertThat(heapBytes(cluster.server(id)) - before)
                             .as("growth of the live heap in bytes")
                             .isLessThan(HEAP_GROWTH_BYTES_MAX));

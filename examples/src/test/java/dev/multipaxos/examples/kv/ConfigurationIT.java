@@ -71,9 +71,9 @@ class ConfigurationIT {
                         "--end-with-input"))) {
             foreign.start();
             await("both sides log the reason")
-                    .atMost(KvCluster.PATIENCE)
-                    .until(() -> saysWhy(foreign) && saysWhy(cluster.server(1)));
-            try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.PATIENCE, 1, 2, 3)) {
+                    .atMost(KvCluster.TIMEOUT)
+                    .until(() -> logsRefusal(foreign) && logsRefusal(cluster.server(1)));
+            try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.TIMEOUT, 1, 2, 3)) {
                 assertThat(client.propose(new KvCommand.Put("key", "value")).join())
                         .isEqualTo(new KvAnswer.Written(1));
                 assertThat(client.read(Consistency.LINEARIZABLE, new KvCommand.Get("key"))
@@ -83,7 +83,7 @@ class ConfigurationIT {
         }
     }
 
-    private static boolean saysWhy(ServerProcess server) {
+    private static boolean logsRefusal(ServerProcess server) {
         return server.output().contains("another cluster, or was founded differently");
     }
 
@@ -125,7 +125,7 @@ class ConfigurationIT {
     }
 
     private static void awaitPrinted(StringWriter printed, String text) {
-        await(text).atMost(KvCluster.PATIENCE).until(() -> printed.toString().endsWith(text));
+        await(text).atMost(KvCluster.TIMEOUT).until(() -> printed.toString().endsWith(text));
     }
 
     /** Runs the command line in this process, and returns its standard output and error output together. */

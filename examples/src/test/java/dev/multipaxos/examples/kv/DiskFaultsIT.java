@@ -46,7 +46,7 @@ class DiskFaultsIT {
                 server.kill();
                 server.startUnder(Strace.killingAtSync(1 + random.nextInt(SYNC_MAX)));
                 await("server " + victim + " is killed at an fsync")
-                        .atMost(KvCluster.PATIENCE)
+                        .atMost(KvCluster.TIMEOUT)
                         .until(() -> !server.isAlive());
                 assertThat(server.exitCode()).as("exit code after SIGKILL").isEqualTo(128 + 9);
                 server.start();
@@ -69,7 +69,7 @@ class DiskFaultsIT {
             KvCluster.awaitMore(ledger, load, MORE);
             Path journal = Strace.journal(cluster.data(leader));
             Strace.failOnce(server, journal, calls, error, cluster.directory().resolve("strace-" + leader + ".log"));
-            await("server " + leader + " exits").atMost(KvCluster.PATIENCE).until(() -> !server.isAlive());
+            await("server " + leader + " exits").atMost(KvCluster.TIMEOUT).until(() -> !server.isAlive());
             assertThat(server.exitCode()).isEqualTo(Kv.FAILED);
             assertThat(server.output())
                     .contains("server " + leader + " has stopped: IO_FAILED")

@@ -33,7 +33,7 @@ class FullDiskIT {
                 KvCluster.awaitMore(ledger, load, MORE);
                 disk.fill(LEFT_BYTES);
                 await("server 1 logs that its disk is full")
-                        .atMost(KvCluster.PATIENCE)
+                        .atMost(KvCluster.TIMEOUT)
                         .until(() -> cluster.server(1).output().contains(FULL));
                 cluster.awaitLeaderOtherThan(1);
                 KvCluster.awaitMore(ledger, load, MORE);
@@ -41,7 +41,7 @@ class FullDiskIT {
 
                 disk.free();
                 await("server 1 logs that its disk has free space")
-                        .atMost(KvCluster.PATIENCE)
+                        .atMost(KvCluster.TIMEOUT)
                         .until(() -> cluster.server(1).output().contains(AGAIN));
                 cluster.awaitCaughtUp(1);
                 KvCluster.finish(load);
@@ -64,7 +64,7 @@ class FullDiskIT {
                 third.fill(LEFT_BYTES);
                 for (int id : cluster.addresses().keySet()) {
                     await("server " + id + " logs that its disk is full")
-                            .atMost(KvCluster.PATIENCE)
+                            .atMost(KvCluster.TIMEOUT)
                             .until(() -> cluster.server(id).output().contains(FULL));
                 }
                 first.free();

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * server to a proxy. All servers bootstrap with the same addresses, but each of the six links can be cut separately.
  */
 final class KvCluster implements BeforeEachCallback, AfterEachCallback {
-    static final Duration PATIENCE = Duration.ofSeconds(90);
+    static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final int SERVERS = 3;
     private static final int CLIENTS = 3;
@@ -159,7 +159,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     int start() {
         processes.values().forEach(ServerProcess::start);
         await("all servers know a leader")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(
                         () -> survey().statuses(),
                         all -> all.size() == SERVERS
@@ -179,7 +179,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
             processes.put(ids[i], process);
             process.start();
         }
-        lookAnew();
+        refreshStatusProbe();
         for (int id : ids) {
             awaitCaughtUp(id);
         }
@@ -189,10 +189,10 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     void lose(int id) {
         server(id).kill();
         addresses.remove(id);
-        lookAnew();
+        refreshStatusProbe();
     }
 
-    private void lookAnew() {
+    private void refreshStatusProbe() {
         survey().close();
         survey = new Survey(addresses, id -> server(id).isAlive());
     }
@@ -234,14 +234,14 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
 
     int awaitLeader() {
         return await("a leader")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() -> survey().leader(), OptionalInt::isPresent)
                 .getAsInt();
     }
 
     int awaitLeaderOtherThan(int old) {
         return await("a leader other than " + old)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() -> survey().leader(), leader -> leader.isPresent() && leader.getAsInt() != old)
                 .getAsInt();
     }
@@ -249,7 +249,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     /** Waits until a server has reached the highest revision that any server had at the time of the call. */
     void awaitCaughtUp(int id) {
         long revision = await("any server reports its revision")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(
                         () -> survey().statuses().stream()
                                 .mapToLong(KvAnswer.ServerStatus::revision)
@@ -257,7 +257,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
                         OptionalLong::isPresent)
                 .getAsLong();
         await("server " + id + " at revision " + revision)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(
                         () -> survey().status(id),
                         status ->
@@ -294,7 +294,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     /** Waits until the given number of additional writes have been acknowledged. */
     static void awaitMore(Ledger ledger, Load load, int more) {
         int goal = ledger.acknowledged() + more;
-        await(more + " more acknowledged writes").atMost(PATIENCE).until(() -> {
+        await(more + " more acknowledged writes").atMost(TIMEOUT).until(() -> {
             assertThat(load.isDone()).as("the load has ended").isFalse();
             return ledger.acknowledged() >= goal;
         });
@@ -303,13 +303,13 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     /** Stops a load and waits for all responses. */
     static void finish(Load load) {
         load.stop();
-        await("the end of the load").atMost(PATIENCE).until(load::isDone);
+        await("the end of the load").atMost(TIMEOUT).until(load::isDone);
     }
 
     /** Checks that all three servers have the same content, with every acknowledged write and no duplicate. */
     void verify(Workload workload, Ledger ledger) {
         List<KvAnswer.ServerStatus> statuses = await("the same revision on all three")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(
                         () -> survey().statuses(),
                         answers -> answers.size() == SERVERS
@@ -324,7 +324,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
                 .containsOnly(statuses.get(0).contentHash());
         for (int id : addresses.keySet()) {
             Survey.Content content = await("the content of server " + id)
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .until(() -> survey().content(id), Optional::isPresent)
                     .orElseThrow();
             Verification outcome = Verification.of(workload, ledger, content.items());

@@ -22,13 +22,13 @@ class MembersIT {
     @RegisterExtension
     private final KvCluster cluster = KvCluster.onThisMachine();
 
-    private final StringWriter said = new StringWriter();
+    private final StringWriter output = new StringWriter();
 
     private int members(String... words) {
         List<String> all = new ArrayList<>(List.of("members"));
         all.addAll(List.of(words));
         all.addAll(List.of("--servers", String.join(",", cluster.addresses().values())));
-        PrintWriter out = new PrintWriter(said, true);
+        PrintWriter out = new PrintWriter(output, true);
         return Kv.commandLine(out, out).execute(all.toArray(String[]::new));
     }
 
@@ -43,18 +43,18 @@ class MembersIT {
                 KvCluster.awaitMore(ledger, load, WRITES_BETWEEN);
                 cluster.lose(dead);
                 assertThat(members("replace", "" + dead, "" + (dead + 3)))
-                        .as(said.toString())
+                        .as(output.toString())
                         .isEqualTo(Kv.OK);
             }
             KvCluster.awaitMore(ledger, load, WRITES_BETWEEN);
             KvCluster.finish(load);
         }
         cluster.verify(workload, ledger);
-        assertThat(said.toString()).contains("Done: the members are 4, 5, 6. What server 3 kept can be deleted");
+        assertThat(output.toString()).contains("Done: the members are 4, 5, 6. What server 3 kept can be deleted");
 
         assertThat(members()).isEqualTo(Kv.OK);
-        assertThat(said.toString()).contains("4  " + cluster.address(4), "  leads");
+        assertThat(output.toString()).contains("4  " + cluster.address(4), "  leads");
         assertThat(members("add", "3")).isEqualTo(Kv.FAILED);
-        assertThat(said.toString()).contains("node 3 was removed, and a removed id never returns");
+        assertThat(output.toString()).contains("node 3 was removed, and a removed id never returns");
     }
 }

@@ -37,7 +37,7 @@ class OldLeaderIT {
         for (int i = 0; i < READS; i++) {
             assertThat(read(old)).as("read %d", i).isNull();
         }
-        try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.PATIENCE, old)) {
+        try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.TIMEOUT, old)) {
             assertThat(value(client.read(Consistency.LOCAL, new KvCommand.Get("key"))))
                     .as("the stale value in its local state")
                     .isEqualTo("old");
@@ -50,7 +50,7 @@ class OldLeaderIT {
     @Test
     void a_leader_that_was_paused_during_its_replacement_returns_no_stale_value() {
         int old = cluster.start();
-        try (PaxosClient<KvCommand, KvAnswer> toOld = cluster.client(KvCluster.PATIENCE, old)) {
+        try (PaxosClient<KvCommand, KvAnswer> toOld = cluster.client(KvCluster.TIMEOUT, old)) {
             put(old, "old");
             assertThat(value(toOld.read(Consistency.LINEARIZABLE, new KvCommand.Get("key"))))
                     .isEqualTo("old");
@@ -65,7 +65,7 @@ class OldLeaderIT {
 
     private int newLeader(int old) {
         return await("a leader among the others")
-                .atMost(KvCluster.PATIENCE)
+                .atMost(KvCluster.TIMEOUT)
                 .until(
                         () -> cluster.others(old).stream()
                                 .flatMap(id -> cluster.survey().status(id).stream())
@@ -77,14 +77,14 @@ class OldLeaderIT {
     }
 
     private void put(int leader, String value) {
-        try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.PATIENCE, leader)) {
+        try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.TIMEOUT, leader)) {
             assertThat(client.propose(new KvCommand.Put("key", value)).join()).isInstanceOf(KvAnswer.Written.class);
         }
     }
 
     /** Retries a linearizable read at a server until it succeeds, and returns the value. */
     private String answer(int server) {
-        return await("a successful read").atMost(KvCluster.PATIENCE).until(() -> read(server), Objects::nonNull);
+        return await("a successful read").atMost(KvCluster.TIMEOUT).until(() -> read(server), Objects::nonNull);
     }
 
     /** {@return the result of a linearizable read at a server, or null if the server is unavailable} */

@@ -25,12 +25,12 @@ class QuorumIT {
     void requests_fail_with_two_of_three_servers_down_and_succeed_when_one_returns() {
         int leader = cluster.start();
         List<Integer> others = cluster.others(leader);
-        try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.PATIENCE, 1, 2, 3);
+        try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.TIMEOUT, 1, 2, 3);
                 PaxosClient<KvCommand, KvAnswer> hasty = cluster.client(SHORT, leader)) {
             assertThat(client.propose(new KvCommand.Put("key", "before")).join())
                     .isInstanceOf(KvAnswer.Written.class);
             await("a response, once the client is connected")
-                    .atMost(KvCluster.PATIENCE)
+                    .atMost(KvCluster.TIMEOUT)
                     .ignoreExceptions()
                     .until(
                             () -> hasty.read(Consistency.LINEARIZABLE, new KvCommand.Get("key"))

@@ -77,8 +77,8 @@ final class Strace {
                     .redirectOutput(output.resolveSibling(output.getFileName() + ".said")
                             .toFile())
                     .start();
-            tracer.onExit().orTimeout(KvCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS); // exits with the server
-            await("an injected " + error).atMost(KvCluster.PATIENCE).until(() -> {
+            tracer.onExit().orTimeout(KvCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS); // exits with the server
+            await("an injected " + error).atMost(KvCluster.TIMEOUT).until(() -> {
                 assertThat(server.isAlive() && !tracer.isAlive())
                         .as("strace exited early; see %s", output)
                         .isFalse();

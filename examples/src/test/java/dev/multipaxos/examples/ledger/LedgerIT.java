@@ -14,11 +14,11 @@ class LedgerIT {
 
     @Test
     void balances_stay_correct_while_ranges_split_and_a_host_and_a_client_are_killed(@TempDir Path directory) {
-        StringWriter said = new StringWriter();
-        PrintWriter out = new PrintWriter(said, true);
+        StringWriter output = new StringWriter();
+        PrintWriter out = new PrintWriter(output, true);
         int code = Ledger.commandLine(out, out).execute("--seconds", "1", "--dir", directory.toString());
-        assertThat(code).as(said.toString()).isZero();
-        assertThat(said.toString())
+        assertThat(code).as(output.toString()).isZero();
+        assertThat(output.toString())
                 .containsSubsequence(
                         "Watch the ranges at http://127.0.0.1:",
                         "has split by itself",

@@ -22,11 +22,11 @@ class LedgerTest {
         return tally;
     }
 
-    private static String said(int code, String... arguments) {
-        StringWriter said = new StringWriter();
-        PrintWriter out = new PrintWriter(said, true);
+    private static String output(int code, String... arguments) {
+        StringWriter output = new StringWriter();
+        PrintWriter out = new PrintWriter(output, true);
         assertThat(Ledger.commandLine(out, out).execute(arguments)).isEqualTo(code);
-        return said.toString();
+        return output.toString();
     }
 
     @Test
@@ -67,9 +67,9 @@ class LedgerTest {
     @Test
     void invalid_arguments_are_reported(@TempDir Path directory) throws IOException {
         Path file = Files.createFile(directory.resolve("file"));
-        assertThat(said(0, "--help")).contains("--seconds", "Exit codes");
-        assertThat(said(2, "--seconds", "0")).startsWith("--seconds 0 must be at least 1");
-        assertThat(said(2, "--seconds", "soon")).contains("'soon' is not an int");
-        assertThat(said(2, "--dir", file.toString())).startsWith("no directory can be made in " + file);
+        assertThat(output(0, "--help")).contains("--seconds", "Exit codes");
+        assertThat(output(2, "--seconds", "0")).startsWith("--seconds 0 must be at least 1");
+        assertThat(output(2, "--seconds", "soon")).contains("'soon' is not an int");
+        assertThat(output(2, "--dir", file.toString())).startsWith("no directory can be made in " + file);
     }
 }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Runs members and clients in separate processes, each with its own version of the library. */
 final class MixedCluster {
 
-    static final Duration PATIENCE = Duration.ofSeconds(90);
+    static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final int MORE = 25;
     private static final int MORE_OF_A_SERVICE = 5; // Two lanes of padded commands fill a segment with these.
@@ -156,14 +156,14 @@ final class MixedCluster {
     void awaitMore() {
         Map<String, Long> goal = acknowledged();
         goal.replaceAll((lane, number) -> number + (runsServices ? MORE_OF_A_SERVICE : MORE));
-        await("acknowledgements up to " + goal).atMost(PATIENCE).until(() -> !isBehind(acknowledged(), goal));
+        await("acknowledgements up to " + goal).atMost(TIMEOUT).until(() -> !isBehind(acknowledged(), goal));
     }
 
     /** Waits until a member has executed all commands that have been acknowledged so far. */
     void awaitCaughtUp(int id) {
         member(id).ask("leader"); // Waits for the process to start, so that startup is not part of the timeout.
         Map<String, Long> goal = acknowledged();
-        await("member " + id + " at " + goal).atMost(PATIENCE).until(() -> {
+        await("member " + id + " at " + goal).atMost(TIMEOUT).until(() -> {
             String state = member(id).ask("state");
             assertThat(state).startsWith(Lanes.CORRECT);
             return !isBehind(lanes(state), goal) && !member(id).ask("leader").equals("0");

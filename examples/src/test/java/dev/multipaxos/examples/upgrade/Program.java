@@ -57,12 +57,12 @@ final class Program implements AutoCloseable {
                 return answer;
             }
         } catch (IOException e) {
-            throw new IllegalStateException(silence(question), e);
+            throw new IllegalStateException(describeExit(question), e);
         }
-        throw new IllegalStateException(silence(question));
+        throw new IllegalStateException(describeExit(question));
     }
 
-    private String silence(String question) {
+    private String describeExit(String question) {
         awaitEnd();
         String text;
         try {

@@ -1,6 +1,6 @@
 package dev.multipaxos.examples.upgrade;
 
-import static dev.multipaxos.examples.upgrade.MixedCluster.PATIENCE;
+import static dev.multipaxos.examples.upgrade.MixedCluster.TIMEOUT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -145,7 +145,7 @@ class UpgradeIT {
                 .transport(NettyTransport.tcp())
                 .start()) {
             MembershipChange change = added.members().add(4);
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(change.progress().why())
                             .contains("node 3 ", "runs a version of the library that does not know changes"));
             cluster.awaitMore();
@@ -154,7 +154,7 @@ class UpgradeIT {
             cluster.awaitMore();
 
             cluster.start(3, earlier(version));
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> cluster.log(3).contains("start it with the library of the other members"));
             cluster.member(3).kill();
             cluster.start(3, today(version));
@@ -178,7 +178,7 @@ class UpgradeIT {
     void a_journal_with_a_torn_tail_opens_with_all_acknowledged_commands(String version) throws IOException {
         executeOneWithoutAnswer(version);
         long open = cluster.acknowledged().values().iterator().next() + 1;
-        Place torn = find(1, "then1 (" + open + ");").lastEntry().getValue();
+        CommandLocation torn = find(1, "then1 (" + open + ");").lastEntry().getValue();
         try (RandomAccessFile journal = new RandomAccessFile(torn.file().toFile(), "rw")) {
             journal.seek(torn.at() + 3);
             journal.write(new byte[Math.toIntExact(journal.length() - torn.at() - 3)]);
@@ -281,7 +281,7 @@ class UpgradeIT {
     private void awaitTrimmed(int id, String command) {
         Path journal = cluster.directory(id).resolve(ServiceKind.STORE.name()).resolve("log");
         await("member " + id + " has trimmed " + command)
-                .atMost(MixedCluster.PATIENCE)
+                .atMost(MixedCluster.TIMEOUT)
                 .ignoreException(NoSuchFileException.class)
                 .until(() -> {
                     snapshot(id);
@@ -341,12 +341,12 @@ class UpgradeIT {
         assertThat(cluster.member(id).ask("snapshot")).isEqualTo(ServiceMember.DONE);
     }
 
-    private record Place(Path file, long at) {}
+    private record CommandLocation(Path file, long at) {}
 
     /** Corrupts a byte of a command that a member has voted for and that is not the last one in its journal. */
     private void damage(int id) throws IOException {
-        NavigableMap<Long, Place> commands = find(id, "then1 (\\d+);");
-        Place damaged =
+        NavigableMap<Long, CommandLocation> commands = find(id, "then1 (\\d+);");
+        CommandLocation damaged =
                 Objects.requireNonNull(commands.lowerEntry(commands.lastKey())).getValue();
         try (RandomAccessFile journal = new RandomAccessFile(damaged.file().toFile(), "rw")) {
             journal.seek(damaged.at());
@@ -355,12 +355,12 @@ class UpgradeIT {
     }
 
     /** {@return the locations of the matching commands in a member's journal, by command number} */
-    private NavigableMap<Long, Place> find(int id, String command) throws IOException {
-        NavigableMap<Long, Place> found = new TreeMap<>();
+    private NavigableMap<Long, CommandLocation> find(int id, String command) throws IOException {
+        NavigableMap<Long, CommandLocation> found = new TreeMap<>();
         for (Path file : segments(cluster.directory(id))) {
             Matcher commands = Pattern.compile(command).matcher(Files.readString(file, ISO_8859_1));
             while (commands.find()) {
-                found.put(Long.parseLong(commands.group(1)), new Place(file, commands.start()));
+                found.put(Long.parseLong(commands.group(1)), new CommandLocation(file, commands.start()));
             }
         }
         assertThat(found).as("%s in the journal of member %d", command, id).isNotEmpty();

@@ -5,10 +5,10 @@ import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.Renewal;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.SessionGrace;
-import dev.multipaxos.runtime.loop.StampClock;
+import dev.multipaxos.runtime.loop.SessionRefresh;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import java.util.ArrayDeque;
@@ -57,27 +57,27 @@ public final class Batcher {
     static final int SLOTS_IN_FLIGHT = 4;
 
     /** The minimum interval between clock reads. Timestamps have a resolution of one millisecond. */
-    private static final long LOOK_NANOS = 1_000_000;
+    private static final long CLOCK_READ_NANOS = 1_000_000;
 
     private final int batchBytes;
-    private final Room room;
-    private final StampClock clock;
+    private final RequestBudget requestBudget;
+    private final LogClock clock;
     private final @Nullable SessionGrace grace;
     private final ArrayDeque<Chunk> waiting = new ArrayDeque<>();
     private final List<Chunk> closing = new ArrayList<>();
     private long waitingBytes;
     private boolean isCrowded;
-    private long lookedNanos; // when the clocks were last read; initially 0, which may lie in the future
+    private long clockReadNanos; // when the clocks were last read; initially 0, which may lie in the future
 
     /** Creates a batcher for a log without sessions, which needs no grace after an outage. */
-    public Batcher(int batchBytes, Room room, StampClock clock) {
-        this(batchBytes, room, clock, null);
+    public Batcher(int batchBytes, RequestBudget requestBudget, LogClock clock) {
+        this(batchBytes, requestBudget, clock, null);
     }
 
-    public Batcher(int batchBytes, Room room, StampClock clock, @Nullable SessionGrace grace) {
+    public Batcher(int batchBytes, RequestBudget requestBudget, LogClock clock, @Nullable SessionGrace grace) {
         this.grace = grace;
         this.batchBytes = batchBytes;
-        this.room = room;
+        this.requestBudget = requestBudget;
         this.clock = clock;
     }
 
@@ -113,12 +113,12 @@ public final class Batcher {
      */
     public boolean propose(Driver driver, long nowNanos) {
         Replica replica = driver.replica();
-        lookAtClock(replica, nowNanos);
+        readClocks(replica, nowNanos);
         if (grace == null || !replica.isLeader()) {
             return proposeWaiting(driver, nowNanos);
         }
         long slotIn = replica.slotIn();
-        boolean hasWork = !waiting.isEmpty() || clock.renewal().hasCommands() || clock.isTimerDue();
+        boolean hasWork = !waiting.isEmpty() || clock.sessionRefresh().hasCommands() || clock.isTimerDue();
         if (grace.advance(driver, hasWork, nowNanos)) {
             proposeWaiting(driver, nowNanos);
         }
@@ -146,7 +146,7 @@ public final class Batcher {
             }
         }
         if (!proposed && waiting.isEmpty() && replica.isLeader() && clock.isTimerDue()) {
-            clock.renewal().sayTime(); // no command is waiting that would advance log time
+            clock.sessionRefresh().advanceTime(); // no command is waiting that would advance log time
             proposed = renewSessions(driver);
         }
         return proposed;
@@ -154,20 +154,20 @@ public final class Batcher {
 
     /** Proposes a separate batch ahead of all waiting commands. The window must have a free slot. */
     public void proposeNow(Driver driver, Bytes batch, long nowNanos) {
-        lookAtClock(driver.replica(), nowNanos);
+        readClocks(driver.replica(), nowNanos);
         long stamp = grace == null || grace.permitsCurrentTime(driver.replica(), nowNanos)
                 ? clock.stamp()
                 : grace.heldStampMillis();
         driver.handle(new Input.Propose(new Value.Batch(stamp, batch)));
     }
 
-    private void lookAtClock(Replica replica, long nowNanos) {
-        long passed = nowNanos - lookedNanos;
-        if (passed >= 0 && passed < LOOK_NANOS) {
+    private void readClocks(Replica replica, long nowNanos) {
+        long passed = nowNanos - clockReadNanos;
+        if (passed >= 0 && passed < CLOCK_READ_NANOS) {
             return;
         }
-        lookedNanos = nowNanos;
-        clock.look();
+        clockReadNanos = nowNanos;
+        clock.readClocks();
         if (replica.isLeader()) {
             clock.lead(replica.chosenUpTo());
         } else if (replica.leader() != 0) {
@@ -178,12 +178,12 @@ public final class Batcher {
     /** Proposes separate batches that keep all sessions alive while log time catches up. */
     private boolean renewSessions(Driver driver) {
         Replica replica = driver.replica();
-        Renewal renewal = clock.renewal();
+        SessionRefresh sessionRefresh = clock.sessionRefresh();
         boolean proposed = false;
-        while (renewal.hasCommands() && replica.openSlots() > 0) {
-            long stamp = renewal.isWhole(batchBytes) ? clock.stampOfAll() : clock.stamp();
-            driver.handle(new Input.Propose(new Value.Batch(stamp, renewal.take(batchBytes))));
-            renewal.proposed(replica.chosenUpTo() + replica.slotsInFlight());
+        while (sessionRefresh.hasCommands() && replica.openSlots() > 0) {
+            long stamp = sessionRefresh.isWhole(batchBytes) ? clock.stampOfAll() : clock.stamp();
+            driver.handle(new Input.Propose(new Value.Batch(stamp, sessionRefresh.take(batchBytes))));
+            sessionRefresh.proposed(replica.chosenUpTo() + replica.slotsInFlight());
             proposed = true;
         }
         return proposed;
@@ -236,7 +236,7 @@ public final class Batcher {
         }
         Origin origin = chunk.origin();
         if (origin != null) {
-            room.leave(chunk.count(), chunk.bytes());
+            requestBudget.leave(chunk.count(), chunk.bytes());
             origin.proposed(chunk.bytes());
         }
     }
@@ -252,14 +252,14 @@ public final class Batcher {
 
     /** Drops all commands, because this node is no longer the leader. Local calls are marked for resending. */
     public void clear() {
-        clock.renewal().drop();
+        clock.sessionRefresh().drop();
         if (grace != null) {
             grace.leaderChanged();
         }
         for (Chunk chunk : waiting) {
             ProposeCall<?> call = chunk.call();
             if (call != null) {
-                call.cameBack();
+                call.markForResend();
             }
             drop(chunk);
         }
@@ -281,7 +281,7 @@ public final class Batcher {
     private void drop(Chunk chunk) {
         Origin origin = chunk.origin();
         if (origin != null) {
-            room.leave(chunk.count(), chunk.bytes());
+            requestBudget.leave(chunk.count(), chunk.bytes());
             origin.dropped(chunk.bytes());
         }
     }
@@ -299,7 +299,7 @@ public final class Batcher {
         return waiting.isEmpty();
     }
 
-    /** {@return the result of {@link StampClock#dueInMillis}} */
+    /** {@return the result of {@link LogClock#dueInMillis}} */
     public long dueInMillis() {
         return clock.dueInMillis();
     }

@@ -3,9 +3,9 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.runtime.execution.CallFuture;
 import dev.multipaxos.runtime.loop.InterruptFlag;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Meters;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * threads complete it through {@link Callbacks}, because the stages that the application has chained to it may be slow.
  * @param <T> the result type
  */
-public abstract class Call<T> implements Mail<CallEvents> {
+public abstract class Call<T> implements LoopEvent<CallEvents> {
 
     /** The meters that record the call's outcome, and the call's start time. */
     private record Measure(Meters meters, Meters.Begun begun) {}
 
     private final AtomicBoolean over = new AtomicBoolean();
-    private final Room room;
+    private final RequestBudget requestBudget;
     private final int bytes;
     private final long deadlineNanos;
     private CompletableFuture<T> future = new CompletableFuture<>();
@@ -33,12 +33,12 @@ public abstract class Call<T> implements Mail<CallEvents> {
 
     /**
      * Creates a call that has already been counted against its budget.
-     * @param room that budget
+     * @param requestBudget that budget
      * @param bytes the size that was counted
      * @param deadlineNanos when the call times out, on the clock of {@link System#nanoTime}
      */
-    Call(Room room, int bytes, long deadlineNanos) {
-        this.room = room;
+    Call(RequestBudget requestBudget, int bytes, long deadlineNanos) {
+        this.requestBudget = requestBudget;
         this.bytes = bytes;
         this.deadlineNanos = deadlineNanos;
     }
@@ -48,7 +48,7 @@ public abstract class Call<T> implements Mail<CallEvents> {
     }
 
     /** Sets the executor for the stages chained to the future. Must be called before the call is published. */
-    public void tellBy(Callbacks by) {
+    public void useCallbacks(Callbacks by) {
         callbacks = by;
         future = new CallFuture<>(endsOnSnapshots() ? by.endingSnapshots : by.endingCalls);
     }
@@ -81,9 +81,9 @@ public abstract class Call<T> implements Mail<CallEvents> {
     public final void succeed(T answer) {
         if (over.compareAndSet(false, true)) {
             if (callbacks == null || callbacks.isEndingCalls()) {
-                tell(answer);
+                completeFuture(answer);
             } else {
-                callbacks.execute(() -> tell(answer));
+                callbacks.execute(() -> completeFuture(answer));
             }
         }
     }
@@ -91,9 +91,9 @@ public abstract class Call<T> implements Mail<CallEvents> {
     public final void fail(Throwable cause) {
         if (over.compareAndSet(false, true)) {
             if (callbacks == null || callbacks.isEndingCalls()) {
-                tellFailure(cause);
+                failFuture(cause);
             } else {
-                callbacks.execute(() -> tellFailure(cause));
+                callbacks.execute(() -> failFuture(cause));
             }
         }
     }
@@ -101,7 +101,7 @@ public abstract class Call<T> implements Mail<CallEvents> {
     /** Fails the call before its future has been returned to the caller. */
     public final void refuse(Throwable cause) {
         over.set(true);
-        tellFailure(cause);
+        failFuture(cause);
     }
 
     /** Fails the call because its deadline has passed. */
@@ -111,12 +111,12 @@ public abstract class Call<T> implements Mail<CallEvents> {
      * Completes the future. The budget is released only here, which bounds the number of calls that wait for slow
      * callbacks.
      */
-    private void tell(T answer) {
-        room.leave(1, bytes);
+    private void completeFuture(T answer) {
+        requestBudget.leave(1, bytes);
         Measure by = measure;
         if (by != null) {
             long nanos = by.meters().since(by.begun());
-            by.meters().tell(meter -> answered(meter, nanos));
+            by.meters().report(meter -> answered(meter, nanos));
         }
         InterruptFlag.clearOnNodeThread(); // a read function or a codec may have left the interrupt flag set
         future.complete(answer);
@@ -126,11 +126,11 @@ public abstract class Call<T> implements Mail<CallEvents> {
     /** Reports the latency of a successful call to a meter, if this kind of call is measured. */
     void answered(NodeMeter meter, long nanos) {}
 
-    private void tellFailure(Throwable cause) {
-        room.leave(1, bytes);
+    private void failFuture(Throwable cause) {
+        requestBudget.leave(1, bytes);
         Measure by = measure;
         if (by != null) {
-            by.meters().tell(meter -> meter.callFailed(cause));
+            by.meters().report(meter -> meter.callFailed(cause));
         }
         InterruptFlag.isolate(() -> future.completeExceptionally(cause));
     }

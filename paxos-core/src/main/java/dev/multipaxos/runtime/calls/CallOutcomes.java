@@ -1,9 +1,9 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.execution.Awaiting;
-import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.runtime.execution.CompletionSink;
 import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 
 /**
  * Delivers the result of a command to the local application if it proposed the command, otherwise to a client.
@@ -11,7 +11,7 @@ import dev.multipaxos.wire.CommandReader;
  * @param proposals the application's calls
  * @param clients the clients' commands
  */
-public record CallOutcomes(ProposalOutcomes proposals, ClientOutcomes clients) implements Awaiting {
+public record CallOutcomes(ProposalOutcomes proposals, ClientOutcomes clients) implements CompletionSink {
 
     @Override
     public void executes(long slot) {

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
 
-    private static final long PATIENCE_NANOS = 10_000_000;
+    private static final long STALL_NANOS = 10_000_000;
     private static final long IDLE_SECONDS = 1;
 
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
@@ -75,10 +75,10 @@ public final class Callbacks {
             return;
         }
         waiting.add(callback);
-        if (served.compareAndSet(false, true) && !begins(by, this::serve)) {
+        if (served.compareAndSet(false, true) && !tryStart(by, this::serve)) {
             serve(); // no thread could be started, so run the callbacks here
         }
-        if (watched.compareAndSet(false, true) && !begins(by, () -> watch(by))) {
+        if (watched.compareAndSet(false, true) && !tryStart(by, () -> watch(by))) {
             watched.set(false);
         }
     }
@@ -87,7 +87,7 @@ public final class Callbacks {
      * Starts work on a thread, and returns whether that succeeded. Failing to create a thread is no reason to stop the
      * node.
      */
-    private static boolean begins(ThreadPoolExecutor by, Runnable work) {
+    private static boolean tryStart(ThreadPoolExecutor by, Runnable work) {
         try {
             by.execute(work);
             return true;
@@ -116,9 +116,9 @@ public final class Callbacks {
         do {
             while (!waiting.isEmpty()) {
                 long before = taken.get();
-                LockSupport.parkNanos(this, PATIENCE_NANOS);
+                LockSupport.parkNanos(this, STALL_NANOS);
                 if (taken.get() == before && !waiting.isEmpty()) {
-                    begins(by, this::serve);
+                    tryStart(by, this::serve);
                 }
             }
             watched.set(false);

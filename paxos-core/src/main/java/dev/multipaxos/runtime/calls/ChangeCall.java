@@ -4,10 +4,10 @@ import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.core.Register;
-import dev.multipaxos.runtime.loop.Room;
-import dev.multipaxos.session.AskedLeaders;
-import dev.multipaxos.wire.Wish;
-import dev.multipaxos.wire.WishProgress;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.session.PendingChangeLeaders;
+import dev.multipaxos.wire.ChangeRequest;
+import dev.multipaxos.wire.ChangeStatus;
 import java.util.Set;
 
 /** The application's request for a membership change. This node reads the outcome from its own log. */
@@ -20,14 +20,14 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     private volatile boolean cancelled;
     // The membership version when the loop first saw the call. The loop owns this and the following fields.
     private long base = -1;
-    private final AskedLeaders leaders;
+    private final PendingChangeLeaders leaders;
     private boolean proposed; // a leader or the log has reported the change as proposed
 
-    public ChangeCall(Room room, Members.Request request, long id, long deadlineNanos) {
-        super(room, 0, deadlineNanos);
+    public ChangeCall(RequestBudget requestBudget, Members.Request request, long id, long deadlineNanos) {
+        super(requestBudget, 0, deadlineNanos);
         this.request = request;
         this.id = id;
-        this.leaders = new AskedLeaders(id);
+        this.leaders = new PendingChangeLeaders(id);
     }
 
     @Override
@@ -56,12 +56,12 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
      * @param register the current membership state
      * @param leader the leader's id
      */
-    public Wish wish(Register register, int leader) {
+    public ChangeRequest buildRequest(Register register, int leader) {
         if (base < 0) {
             base = register.version();
         }
         leaders.ask(leader);
-        return new Wish(
+        return new ChangeRequest(
                 id,
                 base,
                 request.removed(),
@@ -100,15 +100,15 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     }
 
     /** Handles a leader's progress report. */
-    public void heard(int leader, WishProgress said) {
-        if (said.refused()) {
+    public void onLeaderProgress(int leader, ChangeStatus report) {
+        if (report.refused()) {
             leaders.refused(leader);
-            endWithout(leaders.isWithdrawn() ? reason() : "the members were not changed: " + said.why());
-        } else if (said.slot() == 0 && progress.stage().compareTo(Stage.PROPOSED) <= 0) {
-            boolean waits = said.node() != 0 || !said.why().isEmpty();
+            failUnproposed(leaders.isWithdrawn() ? reason() : "the members were not changed: " + report.why());
+        } else if (report.slot() == 0 && progress.stage().compareTo(Stage.PROPOSED) <= 0) {
+            boolean waits = report.node() != 0 || !report.why().isEmpty();
             proposed |= !waits;
-            Stage stage = !waits ? Stage.PROPOSED : said.slots() > 0 ? Stage.CATCHING_UP : Stage.WAITING;
-            progress = new MembershipChange.Progress(stage, said.node(), said.slots(), said.why());
+            Stage stage = !waits ? Stage.PROPOSED : report.slots() > 0 ? Stage.CATCHING_UP : Stage.WAITING;
+            progress = new MembershipChange.Progress(stage, report.node(), report.slots(), report.why());
         }
     }
 
@@ -120,19 +120,19 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
         if (!proposed
                 && leaders.withdraw(cancelled, deadlineNanos() - nowNanos)
                 && leaders.isOver(cancelled, nowNanos)) {
-            endWithout(reason());
+            failUnproposed(reason());
         }
     }
 
-    private void endWithout(String why) {
+    private void failUnproposed(String why) {
         fail(
                 leaders.areNone()
                         ? new PaxosException.NotExecuted(why)
-                        : new PaxosException.OutcomeUnknown(leaders.mayGoOn(why)));
+                        : new PaxosException.OutcomeUnknown(leaders.unknownOutcomeMessage(why)));
     }
 
     private String reason() {
-        return AskedLeaders.reason(cancelled, progress.why());
+        return PendingChangeLeaders.reason(cancelled, progress.why());
     }
 
     @Override
@@ -142,7 +142,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
                     "the deadline passed while the membership change was in the log; the change continues"
                             + leaders.again()));
         } else {
-            endWithout(reason());
+            failUnproposed(reason());
         }
     }
 

@@ -2,14 +2,14 @@ package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Answer;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
-import dev.multipaxos.wire.ResultsWriter;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.ResultsWriter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -179,7 +179,7 @@ public final class ClientOutcomes {
     }
 
     /** Reports a client whose response exceeded the buffer limit. */
-    public record ClientLost(long connection) implements Mail<CallEvents> {
+    public record ClientLost(long connection) implements LoopEvent<CallEvents> {
         @Override
         public void deliverTo(CallEvents loop) {
             loop.onClientLost(this);

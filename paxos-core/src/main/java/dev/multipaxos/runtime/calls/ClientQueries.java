@@ -9,14 +9,14 @@ import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.execution.Watches;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeSettings;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Digest;
-import dev.multipaxos.wire.ReadTerms;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.ReadTerms;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link Room} budget
+ * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link RequestBudget} budget
  * until it completes.
  *
  * <p>Owned by the event loop. Like every read, a query runs on the apply thread.
@@ -47,8 +47,8 @@ final class ClientQueries {
     private final Outbox outbox;
     private final PendingReads reads;
     private final Applier apply;
-    private final Room room;
-    private final Room watching;
+    private final RequestBudget requestBudget;
+    private final RequestBudget watching;
 
     ClientQueries(
             NodeSettings<?, ?> settings,
@@ -63,9 +63,9 @@ final class ClientQueries {
         this.outbox = parts.outbox();
         this.reads = parts.reads();
         this.apply = parts.apply();
-        this.room = parts.room();
-        this.watching =
-                new Room(settings.limits().pendingCalls(), settings.limits().pendingBytes() / WATCHING_SHARE);
+        this.requestBudget = parts.requestBudget();
+        this.watching = new RequestBudget(
+                settings.limits().pendingCalls(), settings.limits().pendingBytes() / WATCHING_SHARE);
     }
 
     /**
@@ -79,7 +79,7 @@ final class ClientQueries {
             return;
         }
         boolean watches = query.known() != 0;
-        Room taken = watches ? watching : room; // watches do not use the budget of commands
+        RequestBudget taken = watches ? watching : requestBudget; // watches do not use the budget of commands
         if (taken.enter(1, query.query().length())) {
             long patience = watches ? Math.min(deadlineNanos, WATCH_NANOS) : deadlineNanos;
             ClientQuery read = new ClientQuery(connection, caller, query, taken, nowNanos + patience);
@@ -100,11 +100,11 @@ final class ClientQueries {
     }
 
     /** A pending query. */
-    private final class ClientQuery implements ReadTask, Watches.Question {
+    private final class ClientQuery implements ReadTask, Watches.WatchedQuery {
         private final long connection;
         private final Caller caller;
         private final long id;
-        private final Room taken;
+        private final RequestBudget taken;
         private final int bytes;
         private final ReadTerms terms;
         private final long known;
@@ -114,7 +114,7 @@ final class ClientQueries {
         private @Nullable String topic; // set by the apply thread when the query starts watching
         private volatile boolean waits; // whether it is waiting for a changed result
 
-        ClientQuery(long connection, Caller caller, ClientMessage.Query query, Room taken, long deadline) {
+        ClientQuery(long connection, Caller caller, ClientMessage.Query query, RequestBudget taken, long deadline) {
             this.taken = taken;
             this.connection = connection;
             this.caller = caller;
@@ -209,7 +209,7 @@ final class ClientQueries {
         }
 
         @Override
-        public boolean look(StateMachine.Context at) {
+        public boolean reevaluate(StateMachine.Context at) {
             return !isOver() && run(at, () -> true) && !isOver();
         }
 

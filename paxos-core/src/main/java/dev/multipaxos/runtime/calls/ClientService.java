@@ -5,19 +5,19 @@ import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeSettings;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.ClientMessage.Result;
-import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.wire.ChangeRequest;
+import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.WireException;
-import dev.multipaxos.wire.Wish;
-import dev.multipaxos.wire.WishProgress;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Result;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -53,13 +53,13 @@ public final class ClientService {
     private final Applier apply;
     private final ClientOutcomes outcomes; // owned by the apply thread
     private final CommandCheck check;
-    private final Room room;
+    private final RequestBudget requestBudget;
     private final Map<Long, Client> clients = new HashMap<>();
     private String diskFull = ""; // why commands are rejected; empty if they are accepted
-    private @Nullable MemberDesk desk;
-    private @Nullable OperatorDesk operators;
-    private Map<Integer, String> told = Map.of(); // the member addresses that were last sent to clients
-    private long toldInstanceId;
+    private @Nullable MembershipHandler desk;
+    private @Nullable AdminHandler operators;
+    private Map<Integer, String> publishedMembers = Map.of(); // the member addresses that were last sent to clients
+    private long publishedInstanceId;
 
     /** The service's collaborators. */
     public record Parts(
@@ -71,7 +71,7 @@ public final class ClientService {
             Applier apply,
             ClientOutcomes outcomes,
             CommandCheck check,
-            Room room,
+            RequestBudget requestBudget,
             IntSupplier valueBytesMax) {}
 
     public ClientService(
@@ -94,12 +94,12 @@ public final class ClientService {
         this.apply = parts.apply();
         this.outcomes = parts.outcomes();
         this.check = parts.check();
-        this.room = parts.room();
-        this.toldInstanceId = execution.identity().instanceId();
+        this.requestBudget = parts.requestBudget();
+        this.publishedInstanceId = execution.identity().instanceId();
     }
 
     /** Sets the handlers for membership and operator requests. Must be called before the first frame. */
-    public void serveBy(MemberDesk by, OperatorDesk forOperators) {
+    public void setHandlers(MembershipHandler by, AdminHandler forOperators) {
         desk = by;
         operators = forOperators;
     }
@@ -116,7 +116,7 @@ public final class ClientService {
                 client.asksForMembers = true;
                 outbox.sendToClient(connection, desk.describe(question.id()));
             } else if (desk != null && message instanceof ClientMessage.ChangeMembers change) {
-                onChange(client, change.wish(), frame.length(), leading, leader);
+                onChange(client, change.changeRequest(), frame.length(), leading, leader);
             } else if (operators != null && message instanceof ClientMessage.Operate asked) {
                 onOperate(client, asked, operators);
             } else {
@@ -128,16 +128,16 @@ public final class ClientService {
         }
     }
 
-    private void onOperate(Client client, ClientMessage.Operate asked, OperatorDesk by) {
+    private void onOperate(Client client, ClientMessage.Operate asked, AdminHandler by) {
         client.operates = true;
         // Members ask each other for their status to find out whether one of them can be stopped.
         boolean isBetweenMembers = asked.task() == ClientMessage.Operate.Task.STATUS
                 && client.caller.name().startsWith("node/");
         if (isBetweenMembers || client.caller.equals(Caller.ANYBODY)) {
             by.operate(client.id, asked);
-        } else if (room.enter(1, 0)) {
+        } else if (requestBudget.enter(1, 0)) {
             check.ask(() -> Permission.refusal(client.caller, Action.OPERATE), (refusal, leads, known) -> {
-                room.leave(1, 0);
+                requestBudget.leave(1, 0);
                 if (refusal == null) {
                     by.operate(client.id, asked);
                 } else {
@@ -153,34 +153,35 @@ public final class ClientService {
     /**
      * Handles a membership change request. It can be dropped if the budget is exhausted, because the client repeats it.
      */
-    private void onChange(Client client, Wish wish, int bytes, boolean leading, int leader) {
+    private void onChange(Client client, ChangeRequest changeRequest, int bytes, boolean leading, int leader) {
         if (!leading || client.caller.equals(Caller.ANYBODY)) {
-            change(client, wish, null, leading, leader);
-        } else if (room.enter(1, bytes)) {
+            change(client, changeRequest, null, leading, leader);
+        } else if (requestBudget.enter(1, bytes)) {
             check.ask(() -> Permission.refusal(client.caller, Action.CHANGE_MEMBERS), (refusal, leads, known) -> {
-                room.leave(1, bytes);
-                change(client, wish, refusal, leads, known);
+                requestBudget.leave(1, bytes);
+                change(client, changeRequest, refusal, leads, known);
             });
         }
     }
 
-    private void change(Client client, Wish wish, @Nullable String refusal, boolean leading, int leader) {
-        MemberDesk by = Objects.requireNonNull(desk);
+    private void change(
+            Client client, ChangeRequest changeRequest, @Nullable String refusal, boolean leading, int leader) {
+        MembershipHandler by = Objects.requireNonNull(desk);
         outbox.sendToClient(
                 client.id,
                 !leading
                         ? new ClientMessage.NotLeader(0, leader, members.get())
                         : new ClientMessage.ChangeProgress(
-                                refusal == null ? by.change(wish) : takeBack(by, wish, refusal)));
+                                refusal == null ? by.change(changeRequest) : withdraw(by, changeRequest, refusal)));
     }
 
     /**
      * Withdraws a change that the authorizer has denied. An earlier request for it may have been permitted, so it may
      * already be in the log.
      */
-    private static WishProgress takeBack(MemberDesk by, Wish wish, String refusal) {
-        WishProgress said = by.change(wish.takenBack());
-        return said.refused() ? new WishProgress(wish.change(), 0, 0, refusal, true) : said;
+    private static ChangeStatus withdraw(MembershipHandler by, ChangeRequest changeRequest, String refusal) {
+        ChangeStatus said = by.change(changeRequest.asWithdrawn());
+        return said.refused() ? new ChangeStatus(changeRequest.change(), 0, 0, refusal, true) : said;
     }
 
     private void onSubmit(Client client, ClientMessage.Submit submit, boolean leading, int leader)
@@ -192,7 +193,7 @@ public final class ClientService {
         CommandReader commands = new CommandReader(submit.commands());
         int bytes = submit.commands().length();
         if ((client.waitingBytes > 0 && client.waitingBytes + bytes > waitingBytesMax)
-                || !room.enter(commands.count(), bytes)) {
+                || !requestBudget.enter(commands.count(), bytes)) {
             List<Result> results = new ArrayList<>(commands.count());
             while (commands.next()) {
                 results.add(new Result(commands.session(), commands.sequence(), Status.OVERLOADED, Bytes.EMPTY));
@@ -200,44 +201,46 @@ public final class ClientService {
             send(client, results);
             return;
         }
-        Pieces.Judge judge = client.caller.equals(Caller.ANYBODY) ? this::problem : new Permitted(client.caller);
+        BatchSplitter.CommandValidator commandValidator =
+                client.caller.equals(Caller.ANYBODY) ? this::problem : new Permitted(client.caller);
         client.waitingBytes += bytes;
         long id = submit.id();
         int count = commands.count();
-        if (client.caller.equals(Caller.ANYBODY) && execution.decodesAtOnce()) {
-            enter(client, id, count, bytes, Pieces.of(commands, batchBytes, judge), true, leader);
+        if (client.caller.equals(Caller.ANYBODY) && execution.hasFastDecode()) {
+            enter(client, id, count, bytes, BatchSplitter.of(commands, batchBytes, commandValidator), true, leader);
             return;
         }
         check.add(
                 commands,
                 batchBytes,
-                judge,
-                (pieces, leads, known) -> enter(client, id, count, bytes, pieces, leads, known));
+                commandValidator,
+                (batchSplitter, leads, known) -> enter(client, id, count, bytes, batchSplitter, leads, known));
     }
 
     /** Adds the commands that passed validation to the batcher, and rejects the others. */
-    private void enter(Client client, long id, int count, int bytes, Pieces pieces, boolean leading, int leader) {
+    private void enter(
+            Client client, long id, int count, int bytes, BatchSplitter batchSplitter, boolean leading, int leader) {
         boolean taken = leading && diskFull.isEmpty() && clients.get(client.id) == client;
-        int kept = taken ? pieces.bytes() : 0;
-        room.leave(taken ? count - pieces.count() : count, bytes - kept);
+        int kept = taken ? batchSplitter.bytes() : 0;
+        requestBudget.leave(taken ? count - batchSplitter.count() : count, bytes - kept);
         client.waitingBytes -= bytes - kept;
         if (!taken) {
             refuse(client, id, leading ? 0 : leader);
             return;
         }
-        if (!pieces.refused().isEmpty()) {
-            List<Result> results = new ArrayList<>(pieces.refused().size());
-            for (Pieces.Refused refused : pieces.refused()) {
+        if (!batchSplitter.refused().isEmpty()) {
+            List<Result> results = new ArrayList<>(batchSplitter.refused().size());
+            for (BatchSplitter.Refused refused : batchSplitter.refused()) {
                 results.add(
                         new Result(refused.session(), refused.sequence(), Status.REFUSED, Bytes.utf8(refused.why())));
             }
             send(client, results);
         }
-        for (long session : pieces.sessions()) {
+        for (long session : batchSplitter.sessions()) {
             apply.runBeforeNext(() -> outcomes.watch(session, client.id));
         }
-        Frame frame = new Frame(client, id, pieces.pieces().size());
-        for (Pieces.Piece piece : pieces.pieces()) {
+        Frame frame = new Frame(client, id, batchSplitter.batchSplitter().size());
+        for (BatchSplitter.Piece piece : batchSplitter.batchSplitter()) {
             batcher.add(piece.commands(), piece.count(), frame);
         }
     }
@@ -265,7 +268,7 @@ public final class ClientService {
     /**
      * Authorizes and validates the commands of a frame. A client that may not propose may not manage sessions either.
      */
-    private final class Permitted implements Pieces.Judge {
+    private final class Permitted implements BatchSplitter.CommandValidator {
         private final Caller caller;
         private boolean wasAsked;
         private @Nullable String refusal;
@@ -308,29 +311,30 @@ public final class ClientService {
 
     /**
      * Sets whether commands are rejected because the disk is full. Called before the waiting commands are dropped.
-     * @param trouble the reason for rejecting commands; empty if they are accepted
+     * @param diskProblem the reason for rejecting commands; empty if they are accepted
      */
-    public void onRoom(String trouble) {
-        diskFull = trouble;
+    public void onDiskSpaceChanged(String diskProblem) {
+        diskFull = diskProblem;
     }
 
     /**
      * Notifies subscribed clients when the members or their addresses change, because all the members that a client
      * knows may eventually be replaced. Also reports the instance id once it is known. Called periodically.
      */
-    public void tellMembers() {
+    public void publishMembers() {
         Map<Integer, String> now = members.get();
-        MemberDesk by = desk;
+        MembershipHandler by = desk;
         long instanceId = execution.identity().instanceId();
-        if (by != null && (instanceId != toldInstanceId || (now != told && !now.equals(told)))) {
+        if (by != null
+                && (instanceId != publishedInstanceId || (now != publishedMembers && !now.equals(publishedMembers)))) {
             for (Client client : clients.values()) {
                 if (client.asksForMembers) {
                     outbox.sendToClient(client.id, by.describe(0));
                 }
             }
         }
-        told = now;
-        toldInstanceId = instanceId;
+        publishedMembers = now;
+        publishedInstanceId = instanceId;
     }
 
     /** Notifies the clients of the new leader, unless this node is the leader. */

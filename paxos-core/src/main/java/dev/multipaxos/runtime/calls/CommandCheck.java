@@ -1,10 +1,10 @@
 package dev.multipaxos.runtime.calls;
 
-import dev.multipaxos.runtime.loop.Handover;
+import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.wire.CommandReader;
 import java.util.ArrayDeque;
 import java.util.function.Supplier;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Validates commands from clients and members before they enter the log: this member must be able to decode them, and
  * the client must be authorized. Codecs and authorizers are application code and may be slow or block, so they run on a
  * separate thread while the loop continues. Frames are returned in the order in which they were added. Queued work has
- * already been counted against its {@link Room} budget.
+ * already been counted against its {@link RequestBudget} budget.
  */
 public final class CommandCheck implements Job {
 
@@ -23,11 +23,11 @@ public final class CommandCheck implements Job {
         /**
          * Handles the result of the validation, on the event loop.
          *
-         * @param pieces the accepted and the rejected commands
+         * @param batchSplitter the accepted and the rejected commands
          * @param leading whether this node is now the leader
          * @param leader the leader's id, or 0
          */
-        void onChecked(Pieces pieces, boolean leading, int leader);
+        void onChecked(BatchSplitter batchSplitter, boolean leading, int leader);
     }
 
     /** Receives the result of an authorization check. */
@@ -43,17 +43,17 @@ public final class CommandCheck implements Job {
     }
 
     /** A check that is queued for this thread. */
-    private interface Question {
-        Answer look();
+    private interface QueuedCheck {
+        Answer perform();
     }
 
     /** The result of a check, to be delivered on the event loop. */
     private interface Answer {
-        void tell(boolean leading, int leader);
+        void deliver(boolean leading, int leader);
     }
 
     /** The event that returns a completed check to the loop. */
-    public static final class Checked implements Mail<CallEvents> {
+    public static final class Checked implements LoopEvent<CallEvents> {
         private final Answer answer;
 
         private Checked(Answer answer) {
@@ -71,14 +71,14 @@ public final class CommandCheck implements Job {
          * @param leading whether this node is now the leader
          * @param leader the leader's id, or 0
          */
-        public void tell(boolean leading, int leader) {
-            answer.tell(leading, leader);
+        public void deliver(boolean leading, int leader) {
+            answer.deliver(leading, leader);
         }
     }
 
     private final Mailbox<? extends CallEvents> mailbox;
-    private final Handover<Question> questions = new Handover<>();
-    private final ArrayDeque<Question> taken = new ArrayDeque<>(); // owned by the check thread
+    private final BatchQueue<QueuedCheck> queue = new BatchQueue<>();
+    private final ArrayDeque<QueuedCheck> taken = new ArrayDeque<>(); // owned by the check thread
     private volatile boolean stopping;
 
     public CommandCheck(Mailbox<? extends CallEvents> mailbox) {
@@ -88,16 +88,20 @@ public final class CommandCheck implements Job {
     // ---- called by the event loop
 
     /** Queues commands for validation. */
-    void add(CommandReader commands, int pieceBytesMax, Pieces.Judge judge, Receiver receiver) {
-        questions.say(() -> {
-            Pieces pieces = Pieces.of(commands, pieceBytesMax, judge);
-            return (leading, leader) -> receiver.onChecked(pieces, leading, leader);
+    void add(
+            CommandReader commands,
+            int pieceBytesMax,
+            BatchSplitter.CommandValidator commandValidator,
+            Receiver receiver) {
+        queue.add(() -> {
+            BatchSplitter batchSplitter = BatchSplitter.of(commands, pieceBytesMax, commandValidator);
+            return (leading, leader) -> receiver.onChecked(batchSplitter, leading, leader);
         });
     }
 
     /** Queues an authorization check. {@code refusal} returns the reason for a denial, or null. */
     void ask(Supplier<@Nullable String> refusal, Permitted receiver) {
-        questions.say(() -> {
+        queue.add(() -> {
             String why = refusal.get();
             return (leading, leader) -> receiver.onAnswer(why, leading, leader);
         });
@@ -105,38 +109,38 @@ public final class CommandCheck implements Job {
 
     /** Passes the queued checks to the check thread. */
     public void handOver() {
-        questions.push();
+        queue.push();
     }
 
     /** Stops the thread after the current frame. Any thread may call this. */
     public void finish() {
         stopping = true;
-        questions.finish();
+        queue.finish();
     }
 
     // ---- called by the check thread
 
     @Override
     public boolean step() {
-        boolean more = questions.take(taken, 0);
+        boolean more = queue.take(taken, 0);
         work();
         return more && !stopping;
     }
 
     /** {@return whether checks are queued} */
     public boolean hasWork() {
-        return !questions.isEmpty();
+        return !queue.isEmpty();
     }
 
     /** Runs the queued checks without waiting for more. */
     public void workOff() {
-        questions.poll(taken);
+        queue.poll(taken);
         work();
     }
 
     private void work() {
         while (!taken.isEmpty() && !stopping) {
-            Checked checked = new Checked(taken.remove().look());
+            Checked checked = new Checked(taken.remove().perform());
             Thread.interrupted(); // a codec may have left the interrupt flag set
             mailbox.add(checked);
         }

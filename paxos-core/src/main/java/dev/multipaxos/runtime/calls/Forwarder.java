@@ -2,13 +2,13 @@ package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.Edge;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ public final class Forwarder {
     private final int frameBytes;
     private final Outbox outbox;
     private final Batcher batcher;
-    private final Room room;
+    private final RequestBudget requestBudget;
     private final CommandCheck check;
     private final Execution<?, ?> execution;
     private final List<Command> commands = new ArrayList<>();
@@ -37,7 +37,12 @@ public final class Forwarder {
     private long lastId;
 
     /** The forwarder's collaborators. */
-    public record Parts(Outbox outbox, Batcher batcher, Room room, CommandCheck check, Execution<?, ?> execution) {}
+    public record Parts(
+            Outbox outbox,
+            Batcher batcher,
+            RequestBudget requestBudget,
+            CommandCheck check,
+            Execution<?, ?> execution) {}
 
     /** Creates a forwarder. Frame ids start after {@code firstId}, and must not repeat those of an earlier run. */
     public Forwarder(int node, int frameBytes, Parts parts, long firstId) {
@@ -45,7 +50,7 @@ public final class Forwarder {
         this.frameBytes = frameBytes;
         this.outbox = parts.outbox();
         this.batcher = parts.batcher();
-        this.room = parts.room();
+        this.requestBudget = parts.requestBudget();
         this.check = parts.check();
         this.execution = parts.execution();
         this.lastId = firstId;
@@ -70,7 +75,7 @@ public final class Forwarder {
             return;
         }
         long id = ++lastId;
-        boolean left = outbox.send(leader, new Edge.Forward(id, Commands.encode(commands)));
+        boolean left = outbox.send(leader, new ControlMessage.Forward(id, Commands.encode(commands)));
         for (ProposeCall<?> call : calls) {
             if (call != null && left) {
                 call.forwarded(id, nowNanos);
@@ -86,9 +91,9 @@ public final class Forwarder {
     // ---- at the leader
 
     /** Accepts commands from a member, or rejects them before they enter a slot. */
-    public void onForward(int from, Edge.Forward forward, boolean leading, int leader) {
+    public void onForward(int from, ControlMessage.Forward forward, boolean leading, int leader) {
         if (!leading) {
-            outbox.send(from, new Edge.ForwardRefused(forward.id(), false, leader));
+            outbox.send(from, new ControlMessage.ForwardRefused(forward.id(), false, leader));
             return;
         }
         CommandReader commands;
@@ -103,17 +108,18 @@ public final class Forwarder {
         }
         int count = commands.count();
         int size = forward.commands().length();
-        if (!room.enter(count, size)) {
-            outbox.send(from, new Edge.ForwardRefused(forward.id(), true, leader));
+        if (!requestBudget.enter(count, size)) {
+            outbox.send(from, new ControlMessage.ForwardRefused(forward.id(), true, leader));
             return;
         }
         long id = forward.id();
-        CommandCheck.Receiver receiver = (pieces, leads, known) -> {
-            room.leave(leads ? count - pieces.count() : count, leads ? size - pieces.bytes() : size);
-            enter(from, id, pieces, leads, known);
+        CommandCheck.Receiver receiver = (batchSplitter, leads, known) -> {
+            requestBudget.leave(
+                    leads ? count - batchSplitter.count() : count, leads ? size - batchSplitter.bytes() : size);
+            enter(from, id, batchSplitter, leads, known);
         };
-        if (execution.decodesAtOnce()) {
-            receiver.onChecked(Pieces.of(commands, frameBytes, this::problem), true, leader);
+        if (execution.hasFastDecode()) {
+            receiver.onChecked(BatchSplitter.of(commands, frameBytes, this::problem), true, leader);
         } else {
             check.add(commands, frameBytes, this::problem, receiver);
         }
@@ -128,21 +134,26 @@ public final class Forwarder {
         };
     }
 
-    private void enter(int from, long id, Pieces pieces, boolean leading, int leader) {
+    private void enter(int from, long id, BatchSplitter batchSplitter, boolean leading, int leader) {
         if (leading) {
-            for (Pieces.Refused refused : pieces.refused()) {
-                outbox.send(from, new Edge.CommandRefused(id, refused.session(), refused.sequence(), refused.why()));
+            for (BatchSplitter.Refused refused : batchSplitter.refused()) {
+                outbox.send(
+                        from,
+                        new ControlMessage.CommandRefused(id, refused.session(), refused.sequence(), refused.why()));
             }
         }
         if (!leading
                 // if all are rejected, this also informs senders that do not support CommandRefused
-                || pieces.count() == 0) {
-            outbox.send(from, new Edge.ForwardRefused(id, false, leader));
+                || batchSplitter.count() == 0) {
+            outbox.send(from, new ControlMessage.ForwardRefused(id, false, leader));
             return;
         }
         Batcher.Origin origin = new Origin(
-                from, id, pieces.pieces().size() == 1 && pieces.refused().isEmpty());
-        for (Pieces.Piece piece : pieces.pieces()) {
+                from,
+                id,
+                batchSplitter.batchSplitter().size() == 1
+                        && batchSplitter.refused().isEmpty());
+        for (BatchSplitter.Piece piece : batchSplitter.batchSplitter()) {
             batcher.add(piece.commands(), piece.count(), origin);
         }
     }
@@ -165,7 +176,7 @@ public final class Forwarder {
         @Override
         public void dropped(int droppedBytes) {
             if (whole) {
-                outbox.send(from, new Edge.ForwardRefused(id, false, 0));
+                outbox.send(from, new ControlMessage.ForwardRefused(id, false, 0));
             }
         }
     }

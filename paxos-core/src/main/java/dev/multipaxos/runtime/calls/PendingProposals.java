@@ -3,11 +3,11 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.retry.Backoff;
-import dev.multipaxos.runtime.loop.Ending;
+import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.wire.Command;
-import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -93,7 +93,7 @@ public final class PendingProposals {
 
     /** {@return the nanoseconds until the session needs a keep-alive; {@link Long#MAX_VALUE} if never} */
     public long dueInNanos(long nowNanos) {
-        return lapses || !session.isOpen() ? Long.MAX_VALUE : session.saidNanos() + keepAliveNanos + 1 - nowNanos;
+        return lapses || !session.isOpen() ? Long.MAX_VALUE : session.lastSentNanos() + keepAliveNanos + 1 - nowNanos;
     }
 
     /** Releases memory that was allocated for a large number of pending calls. */
@@ -124,17 +124,17 @@ public final class PendingProposals {
             if (call.isOver()) {
                 continue;
             }
-            if (!call.mayLeave(nowNanos)) {
+            if (!call.maySend(nowNanos)) {
                 unsent.add(call);
                 continue;
             }
-            session.said(nowNanos);
+            session.recordSent(nowNanos);
             // the apply thread may be completing the call right now
             long floor = Math.min(session.floor(), call.sequence());
             target.send(new Command(Command.Kind.APPLY, session.id(), call.sequence(), floor, call.payload()), call);
         }
         if (session.isOpen() && session.isSilent(nowNanos, keepAliveNanos)) {
-            session.said(nowNanos);
+            session.recordSent(nowNanos);
             target.send(new Command(Command.Kind.KEEP_ALIVE, session.id(), 0, 0, Bytes.EMPTY), null);
         }
     }
@@ -149,7 +149,7 @@ public final class PendingProposals {
     }
 
     private void number() {
-        while (session.hasRoom() && !unnumbered.isEmpty()) {
+        while (session.hasCapacity() && !unnumbered.isEmpty()) {
             ProposeCall<?> call = unnumbered.remove();
             if (!call.isOver()) {
                 call.numbered(session.id(), session.next());
@@ -191,7 +191,7 @@ public final class PendingProposals {
     public void sendAgain() {
         openings = 0;
         session.forEach(call -> {
-            if (call.isAway()) {
+            if (call.isInFlight()) {
                 sendAgain(call);
             }
         });
@@ -204,7 +204,7 @@ public final class PendingProposals {
      */
     public void retry(long nowNanos) {
         session.forEach(call -> {
-            if (call.isAway() && nowNanos - call.sentNanos() > timeoutNanos(call.submissions())) {
+            if (call.isInFlight() && nowNanos - call.sentNanos() > timeoutNanos(call.submissions())) {
                 sendAgain(call);
             }
         });
@@ -220,7 +220,7 @@ public final class PendingProposals {
      */
     public void forwardRefused(long id, long againNanos) {
         session.forEach(call -> {
-            if (call.isAway() && call.forward() == id) {
+            if (call.isInFlight() && call.forward() == id) {
                 call.forwardRefused(againNanos);
                 unsent.add(call);
             }
@@ -231,7 +231,7 @@ public final class PendingProposals {
      * Fails a call whose command the leader can never accept. The failure is definite unless the command was also sent
      * to an earlier leader.
      */
-    public void commandRefused(Edge.CommandRefused refused) {
+    public void commandRefused(ControlMessage.CommandRefused refused) {
         ProposeCall<?> call = session.find(refused.sequence());
         if (call == null || call.session() != refused.session()) {
             return;
@@ -248,7 +248,7 @@ public final class PendingProposals {
     }
 
     private void sendAgain(ProposeCall<?> call) {
-        call.cameBack();
+        call.markForResend();
         unsent.add(call);
     }
 
@@ -294,11 +294,11 @@ public final class PendingProposals {
     }
 
     /** Fails all calls, because the node is stopping. */
-    public void failAll(Ending ending) {
+    public void failAll(StopReason stopReason) {
         for (ProposeCall<?> call : unnumbered) {
-            call.fail(ending.exception(false));
+            call.fail(stopReason.exception(false));
         }
         unnumbered.clear();
-        session.takeAll(call -> call.fail(ending.exception(call.submissions() > 0)));
+        session.takeAll(call -> call.fail(stopReason.exception(call.submissions() > 0)));
     }
 }

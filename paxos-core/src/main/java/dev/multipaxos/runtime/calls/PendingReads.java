@@ -5,11 +5,11 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.Ending;
 import dev.multipaxos.runtime.loop.LeaseClock;
+import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.peer.Outbox;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.ReadTerms.Guarantee;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -26,31 +26,32 @@ import java.util.function.Predicate;
 public final class PendingReads {
 
     /** The source of a read index. */
-    private enum Whom {
+    private enum ReadIndexSource {
         THIS_NODE,
         LEADER,
         MEMBERS
     }
 
     /** The reads that share one request and token. */
-    private record Question(List<ReadTask> reads, List<Asker> askers, Whom whom, long askedNanos) {}
+    private record ReadIndexRound(
+            List<ReadTask> reads, List<ReadIndexRequester> requesters, ReadIndexSource source, long askedNanos) {}
 
     /** A member that requests a read index for its own reads. */
-    private record Asker(int node, long id) {}
+    private record ReadIndexRequester(int node, long id) {}
 
     private final Outbox outbox;
     private final Applier apply;
     private final LeaseClock lease;
-    private final Confirmed confirmed;
+    private final LastReadIndex lastReadIndex;
     private final long retryNanos;
     private final long pauseNanos;
 
     private List<ReadTask> waiting = new ArrayList<>(); // not yet requested, or refused
     private List<ReadTask> leaderless = new ArrayList<>(); // this turn's quorum reads
     private final List<ReadTask> leased = new ArrayList<>(); // this turn's lease reads
-    private List<Asker> askers = new ArrayList<>(); // this turn's requests from members
+    private List<ReadIndexRequester> requesters = new ArrayList<>(); // this turn's requests from members
     private boolean renews; // whether to refresh the read index although no read waits for it
-    private final Map<Long, Question> asked = new LinkedHashMap<>(); // by token
+    private final Map<Long, ReadIndexRound> inFlight = new LinkedHashMap<>(); // by token
     private final List<ReadTask> ready = new ArrayList<>(); // passed to the apply thread; kept to enforce deadlines
     private long lastToken;
     private boolean pausing;
@@ -69,7 +70,7 @@ public final class PendingReads {
         this.outbox = outbox;
         this.apply = apply;
         this.lease = lease;
-        this.confirmed = new Confirmed(lease::nanoTime);
+        this.lastReadIndex = new LastReadIndex(lease::nanoTime);
         this.retryNanos = retryNanos;
         this.pauseNanos = pauseNanos;
         this.lastToken = firstToken;
@@ -96,9 +97,9 @@ public final class PendingReads {
      */
     private void answerByAge(ReadTask read) {
         long ageNanos = read.terms().ageNanos();
-        if (confirmed.isYounger(ageNanos)) {
-            renews |= !confirmed.isYounger(ageNanos / 2);
-            ready(read, confirmed.slot(), PendingReads::always);
+        if (lastReadIndex.isYounger(ageNanos)) {
+            renews |= !lastReadIndex.isYounger(ageNanos / 2);
+            ready(read, lastReadIndex.slot(), PendingReads::always);
         } else {
             waiting.add(read);
         }
@@ -106,7 +107,7 @@ public final class PendingReads {
 
     /** {@return whether a read index request is in flight} */
     public boolean isAsking() {
-        return !asked.isEmpty();
+        return !inFlight.isEmpty();
     }
 
     /**
@@ -122,15 +123,15 @@ public final class PendingReads {
         if (!leaderless.isEmpty()) {
             askMembers(driver, mayAskMembers, nowNanos);
         }
-        renews &= asked.isEmpty(); // a request in flight also refreshes the read index
-        if (waiting.isEmpty() && askers.isEmpty() && !renews) {
+        renews &= inFlight.isEmpty(); // a request in flight also refreshes the read index
+        if (waiting.isEmpty() && requesters.isEmpty() && !renews) {
             return;
         }
         boolean leading = driver.replica().isLeader();
         int leader = driver.replica().leader();
-        if (!leading && !askers.isEmpty()) {
-            askers.forEach(asker -> refuse(asker, leader));
-            askers = new ArrayList<>();
+        if (!leading && !requesters.isEmpty()) {
+            requesters.forEach(readIndexRequester -> refuse(readIndexRequester, leader));
+            requesters = new ArrayList<>();
         }
         if (pausing && nowNanos - pausedNanos < pauseNanos) {
             return;
@@ -141,13 +142,16 @@ public final class PendingReads {
         }
         renews = false;
         long token = ++lastToken;
-        asked.put(token, new Question(waiting, askers, leading ? Whom.THIS_NODE : Whom.LEADER, nowNanos));
+        inFlight.put(
+                token,
+                new ReadIndexRound(
+                        waiting, requesters, leading ? ReadIndexSource.THIS_NODE : ReadIndexSource.LEADER, nowNanos));
         waiting = new ArrayList<>();
-        askers = new ArrayList<>();
+        requesters = new ArrayList<>();
         if (leading) {
             driver.handle(new Input.Read(token));
         } else {
-            outbox.send(leader, new Edge.ReadIndex(token));
+            outbox.send(leader, new ControlMessage.ReadIndex(token));
         }
     }
 
@@ -158,7 +162,7 @@ public final class PendingReads {
             leaderless.clear();
             return;
         }
-        asked.put(++lastToken, new Question(leaderless, List.of(), Whom.MEMBERS, nowNanos));
+        inFlight.put(++lastToken, new ReadIndexRound(leaderless, List.of(), ReadIndexSource.MEMBERS, nowNanos));
         leaderless = new ArrayList<>();
         driver.handle(new Input.QuorumRead(lastToken));
     }
@@ -179,48 +183,51 @@ public final class PendingReads {
     }
 
     /** Queues a member's request for a read index. */
-    public void onReadIndex(int from, Edge.ReadIndex question) {
-        askers.add(new Asker(from, question.id()));
+    public void onReadIndex(int from, ControlMessage.ReadIndex question) {
+        requesters.add(new ReadIndexRequester(from, question.id()));
     }
 
     /** Handles a read index from the local replica. */
     public void readReady(long token, long slot, int self) {
-        Question question = asked.remove(token);
-        if (question != null) {
-            answered(question, slot);
-            question.askers()
-                    .forEach(asker -> outbox.send(asker.node(), new Edge.ReadIndexReply(asker.id(), true, slot, self)));
+        ReadIndexRound readIndexRound = inFlight.remove(token);
+        if (readIndexRound != null) {
+            answered(readIndexRound, slot);
+            readIndexRound
+                    .requesters()
+                    .forEach(readIndexRequester -> outbox.send(
+                            readIndexRequester.node(),
+                            new ControlMessage.ReadIndexReply(readIndexRequester.id(), true, slot, self)));
         }
     }
 
-    private void answered(Question question, long slot) {
-        confirmed.note(slot, question.askedNanos());
-        question.reads().forEach(read -> ready(read, slot, PendingReads::always));
+    private void answered(ReadIndexRound readIndexRound, long slot) {
+        lastReadIndex.note(slot, readIndexRound.askedNanos());
+        readIndexRound.reads().forEach(read -> ready(read, slot, PendingReads::always));
     }
 
     /** Requeues reads for the leader, because the replica is not the leader or the quorum read has failed. */
     public void readRefused(long token, long nowNanos) {
-        Question question = asked.remove(token);
-        if (question != null) {
-            waiting.addAll(question.reads());
-            question.askers().forEach(asker -> refuse(asker, 0));
-            if (question.whom() != Whom.MEMBERS) {
+        ReadIndexRound readIndexRound = inFlight.remove(token);
+        if (readIndexRound != null) {
+            waiting.addAll(readIndexRound.reads());
+            readIndexRound.requesters().forEach(readIndexRequester -> refuse(readIndexRequester, 0));
+            if (readIndexRound.source() != ReadIndexSource.MEMBERS) {
                 pause(nowNanos);
             }
         }
     }
 
     /** Handles the leader's response. */
-    public void onReply(Edge.ReadIndexReply reply, long nowNanos) {
-        Question question = asked.get(reply.id());
-        if (question == null || question.whom() != Whom.LEADER) {
+    public void onReply(ControlMessage.ReadIndexReply reply, long nowNanos) {
+        ReadIndexRound readIndexRound = inFlight.get(reply.id());
+        if (readIndexRound == null || readIndexRound.source() != ReadIndexSource.LEADER) {
             return;
         }
-        asked.remove(reply.id());
+        inFlight.remove(reply.id());
         if (reply.ready()) {
-            answered(question, reply.slot());
+            answered(readIndexRound, reply.slot());
         } else {
-            waiting.addAll(question.reads());
+            waiting.addAll(readIndexRound.reads());
             pause(nowNanos);
         }
     }
@@ -234,8 +241,10 @@ public final class PendingReads {
         apply.read(Math.max(slot, read.terms().afterSlot()), read, mayAnswer);
     }
 
-    private void refuse(Asker asker, int leader) {
-        outbox.send(asker.node(), new Edge.ReadIndexReply(asker.id(), false, 0, leader));
+    private void refuse(ReadIndexRequester readIndexRequester, int leader) {
+        outbox.send(
+                readIndexRequester.node(),
+                new ControlMessage.ReadIndexReply(readIndexRequester.id(), false, 0, leader));
     }
 
     private void pause(long nowNanos) {
@@ -250,12 +259,12 @@ public final class PendingReads {
     }
 
     private void askAgain(long olderThanNanos) {
-        for (Iterator<Question> each = asked.values().iterator(); each.hasNext(); ) {
-            Question question = each.next();
-            if (question.whom() == Whom.LEADER
-                    && (olderThanNanos == Long.MIN_VALUE || question.askedNanos() - olderThanNanos < 0)) {
+        for (Iterator<ReadIndexRound> each = inFlight.values().iterator(); each.hasNext(); ) {
+            ReadIndexRound readIndexRound = each.next();
+            if (readIndexRound.source() == ReadIndexSource.LEADER
+                    && (olderThanNanos == Long.MIN_VALUE || readIndexRound.askedNanos() - olderThanNanos < 0)) {
                 each.remove();
-                waiting.addAll(question.reads());
+                waiting.addAll(readIndexRound.reads());
             }
         }
     }
@@ -264,7 +273,8 @@ public final class PendingReads {
     public void sweep(long nowNanos) {
         askAgain(nowNanos - retryNanos);
         waiting.removeIf(read -> over(read, nowNanos, false));
-        asked.values().forEach(question -> question.reads().removeIf(read -> over(read, nowNanos, false)));
+        inFlight.values()
+                .forEach(readIndexRound -> readIndexRound.reads().removeIf(read -> over(read, nowNanos, false)));
         ready.removeIf(read -> over(read, nowNanos, true));
     }
 
@@ -272,14 +282,14 @@ public final class PendingReads {
         if (!read.isOver() && read.deadlineNanos() - nowNanos <= 0) {
             read.expire(
                     isReady
-                            ? behind(read)
+                            ? lagMessage(read)
                             : "no leader confirmed it"
-                                    + confirmed.tooOld(read.terms().ageNanos()));
+                                    + lastReadIndex.tooOld(read.terms().ageNanos()));
         }
         return read.isOver();
     }
 
-    private String behind(ReadTask read) {
+    private String lagMessage(ReadTask read) {
         return "this node has only executed up to slot " + apply.executedUpTo() + ", which is not far enough"
                 + (read.terms().afterSlot() > apply.executedUpTo()
                         ? ": the bookmark names slot " + read.terms().afterSlot()
@@ -296,21 +306,23 @@ public final class PendingReads {
     }
 
     /** Fails all reads, because the node is stopping. */
-    public void failAll(Ending ending) {
+    public void failAll(StopReason stopReason) {
         waiting.addAll(leased);
         waiting.addAll(leaderless);
-        waiting.forEach(read -> read.fail(ending.exception(false)));
-        asked.values().forEach(question -> question.reads().forEach(read -> read.fail(ending.exception(false))));
-        ready.forEach(read -> read.fail(ending.exception(false)));
+        waiting.forEach(read -> read.fail(stopReason.exception(false)));
+        inFlight.values()
+                .forEach(readIndexRound ->
+                        readIndexRound.reads().forEach(read -> read.fail(stopReason.exception(false))));
+        ready.forEach(read -> read.fail(stopReason.exception(false)));
         waiting.clear();
         leased.clear();
         leaderless.clear();
-        asked.clear();
+        inFlight.clear();
         ready.clear();
     }
 
     /** {@return whether no read is pending, as of the last {@link #sweep}} */
     public boolean isIdle() {
-        return waiting.isEmpty() && askers.isEmpty() && asked.isEmpty() && ready.isEmpty();
+        return waiting.isEmpty() && requesters.isEmpty() && inFlight.isEmpty() && ready.isEmpty();
     }
 }

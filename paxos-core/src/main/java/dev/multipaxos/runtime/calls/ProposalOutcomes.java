@@ -2,12 +2,12 @@ package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.session.ClientSession;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 
 /**
  * Completes the local application's calls when their commands are executed on this node, and notifies the event loop
@@ -18,7 +18,7 @@ import dev.multipaxos.wire.CommandReader;
 public final class ProposalOutcomes {
 
     /** Reports that the session was opened. */
-    private record Opened(long nonce, long session) implements Mail<CallEvents> {
+    private record Opened(long nonce, long session) implements LoopEvent<CallEvents> {
         @Override
         public void deliverTo(CallEvents loop) {
             loop.proposals().onOpened(nonce, session);
@@ -26,7 +26,7 @@ public final class ProposalOutcomes {
     }
 
     /** Reports that the session has expired. */
-    private record Lost(long session) implements Mail<CallEvents> {
+    private record Lost(long session) implements LoopEvent<CallEvents> {
         @Override
         public void deliverTo(CallEvents loop) {
             loop.proposals().onLost(session);

@@ -5,9 +5,9 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.session.NumberedCall;
-import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,13 +47,18 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     /** Whether this node skipped slots by installing a snapshot while the call was pending. */
     private volatile boolean skipped;
 
-    public ProposeCall(Room room, Bytes payload, Codec<R> answers, long deadlineNanos) {
-        this(room, payload, answers, deadlineNanos, null);
+    public ProposeCall(RequestBudget requestBudget, Bytes payload, Codec<R> answers, long deadlineNanos) {
+        this(requestBudget, payload, answers, deadlineNanos, null);
     }
 
     /** Creates a call whose bookmark is advanced to the command before the result is delivered. */
-    public ProposeCall(Room room, Bytes payload, Codec<R> answers, long deadlineNanos, @Nullable Bookmark bookmark) {
-        super(room, payload.length(), deadlineNanos);
+    public ProposeCall(
+            RequestBudget requestBudget,
+            Bytes payload,
+            Codec<R> answers,
+            long deadlineNanos,
+            @Nullable Bookmark bookmark) {
+        super(requestBudget, payload.length(), deadlineNanos);
         this.payload = payload;
         this.answers = answers;
         this.bookmark = bookmark;
@@ -108,7 +113,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /** Marks the command for immediate resending. Copies that were sent earlier may still be executed. */
-    void cameBack() {
+    void markForResend() {
         stage = Stage.HERE;
         forward = 0;
         held = false;
@@ -118,7 +123,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
      * Records that the forward was refused before entering a slot. The command is resent from {@code againNanos} on.
      */
     void forwardRefused(long againNanos) {
-        cameBack();
+        markForResend();
         submissions--;
         held = true;
         notBeforeNanos = againNanos;
@@ -142,7 +147,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         return stage;
     }
 
-    boolean isAway() {
+    boolean isInFlight() {
         return stage == Stage.AWAY;
     }
 
@@ -159,7 +164,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /** {@return whether the command may be sent now} */
-    boolean mayLeave(long nowNanos) {
+    boolean maySend(long nowNanos) {
         return !held || notBeforeNanos - nowNanos <= 0;
     }
 

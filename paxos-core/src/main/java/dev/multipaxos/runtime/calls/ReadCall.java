@@ -6,8 +6,8 @@ import dev.multipaxos.NodeMeter;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.execution.ReadTask;
-import dev.multipaxos.runtime.loop.Room;
-import dev.multipaxos.wire.ReadTerms;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.wire.client.ReadTerms;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -22,8 +22,12 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
     private final ReadTerms terms;
     private final Function<StateMachine.Context, T> query;
 
-    public ReadCall(Room room, Freshness freshness, Function<StateMachine.Context, T> query, long deadlineNanos) {
-        super(room, 0, deadlineNanos);
+    public ReadCall(
+            RequestBudget requestBudget,
+            Freshness freshness,
+            Function<StateMachine.Context, T> query,
+            long deadlineNanos) {
+        super(requestBudget, 0, deadlineNanos);
         this.freshness = freshness;
         this.terms = ReadTerms.of(freshness.consistency().name(), freshness.afterSlot(), freshness.ageNanos());
         this.query = query;

@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.LogSlot;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,11 +18,11 @@ public final class SlotsCall extends Call<List<LogSlot>> {
     /**
      * Creates a call that has already been counted against its budget.
      *
-     * @param room that budget
+     * @param requestBudget that budget
      * @param count the maximum number of slots
      */
-    public SlotsCall(Room room, int count, long deadlineNanos) {
-        super(room, 0, deadlineNanos);
+    public SlotsCall(RequestBudget requestBudget, int count, long deadlineNanos) {
+        super(requestBudget, 0, deadlineNanos);
         this.count = count;
     }
 
@@ -32,7 +32,7 @@ public final class SlotsCall extends Call<List<LogSlot>> {
     }
 
     /** Completes the call. Runs on the thread that owns the replica. */
-    public void look(Replica replica) {
+    public void completeFrom(Replica replica) {
         List<LogSlot> slots = new ArrayList<>();
         for (long slot = Math.max(1, replica.top() - count + 1); slot <= replica.top(); slot++) {
             LogSlot.State state = LogSlot.State.valueOf(replica.slotState(slot).name());

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 
 /** The application's request for a snapshot. It completes with the slot of the snapshot. */
 public final class SnapshotCall extends Call<Long> {
@@ -9,12 +9,12 @@ public final class SnapshotCall extends Call<Long> {
     private final int node;
     private final boolean finishesKeyRotation;
 
-    public SnapshotCall(int node, Room room) {
-        this(node, room, false);
+    public SnapshotCall(int node, RequestBudget requestBudget) {
+        this(node, requestBudget, false);
     }
 
-    public SnapshotCall(int node, Room room, boolean finishesKeyRotation) {
-        super(room, 0, Long.MAX_VALUE);
+    public SnapshotCall(int node, RequestBudget requestBudget, boolean finishesKeyRotation) {
+        super(requestBudget, 0, Long.MAX_VALUE);
         this.node = node;
         this.finishesKeyRotation = finishesKeyRotation;
     }

@@ -4,7 +4,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.Watch;
 import dev.multipaxos.runtime.execution.Watches;
 import dev.multipaxos.runtime.loop.InterruptFlag;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -17,14 +17,14 @@ import org.slf4j.LoggerFactory;
  * A watch on the local state machine. An exception from its query or listener ends only the watch.
  * @param <T> the type of the watched value
  */
-public final class WatchCall<T> implements Watch, Watches.Question, Mail<CallEvents> {
+public final class WatchCall<T> implements Watch, Watches.WatchedQuery, LoopEvent<CallEvents> {
     private static final Logger LOG = LoggerFactory.getLogger(WatchCall.class);
 
     private final Supplier<T> query;
     private final Consumer<? super T> listener;
     private final Mailbox<? extends CallEvents> mailbox;
     private volatile boolean closed;
-    private boolean told;
+    private boolean notified;
     private @Nullable T last;
 
     public WatchCall(Supplier<T> query, Consumer<? super T> listener, Mailbox<? extends CallEvents> mailbox) {
@@ -39,15 +39,15 @@ public final class WatchCall<T> implements Watch, Watches.Question, Mail<CallEve
     }
 
     @Override
-    public boolean look(StateMachine.Context at) {
+    public boolean reevaluate(StateMachine.Context at) {
         if (closed) {
             return false;
         }
         try {
             T found = query.get();
             InterruptFlag.clear();
-            if (!told || !Objects.equals(found, last)) {
-                told = true;
+            if (!notified || !Objects.equals(found, last)) {
+                notified = true;
                 last = found;
                 listener.accept(found);
             }

@@ -2,10 +2,10 @@ package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.loop.Handover;
+import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
@@ -80,7 +80,7 @@ public final class Applier implements Job {
     }
 
     /** Reports that this slot is durable in the state machine's own store. */
-    record Stored(long slot) implements Mail<ExecutionEvents> {
+    record Stored(long slot) implements LoopEvent<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
             loop.onStored(slot);
@@ -96,7 +96,7 @@ public final class Applier implements Job {
     }
 
     /** The sessions that were open after the last executed slot. */
-    private record OpenSessions(List<Long> ids) implements Mail<ExecutionEvents> {
+    private record OpenSessions(List<Long> ids) implements LoopEvent<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
             loop.onOpenSessions(ids);
@@ -112,7 +112,7 @@ public final class Applier implements Job {
     }
 
     /** Reports that a snapshot already covers all executed slots. */
-    public record Unchanged(long slot) implements Mail<ExecutionEvents> {
+    public record Unchanged(long slot) implements LoopEvent<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
             loop.onUnchanged(slot);
@@ -120,7 +120,7 @@ public final class Applier implements Job {
     }
 
     /** Reports that the state machine failed to capture its state. */
-    public record NotCaptured(long slot, RuntimeException why) implements Mail<ExecutionEvents> {
+    public record NotCaptured(long slot, RuntimeException why) implements LoopEvent<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
             loop.onNotCaptured(slot, why);
@@ -128,7 +128,7 @@ public final class Applier implements Job {
     }
 
     /** Reports a read that has run, but whose result must not be returned. */
-    public record NotAnswered(ReadTask read) implements Mail<ExecutionEvents> {
+    public record NotAnswered(ReadTask read) implements LoopEvent<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
             loop.onNotAnswered(read);
@@ -136,7 +136,7 @@ public final class Applier implements Job {
     }
 
     /** Reports that the state machine was restored from this snapshot. */
-    public record Installed(SnapshotRestorer.Restored snapshot) implements Mail<ExecutionEvents> {
+    public record Installed(SnapshotRestorer.Restored snapshot) implements LoopEvent<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
             loop.onInstalled(snapshot);
@@ -144,7 +144,7 @@ public final class Applier implements Job {
     }
 
     /** Reports that a witness has stored this snapshot. */
-    public record Kept(SnapshotRestorer.Restored snapshot) implements Mail<ExecutionEvents> {
+    public record Kept(SnapshotRestorer.Restored snapshot) implements LoopEvent<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
             loop.onKept(snapshot);
@@ -152,7 +152,7 @@ public final class Applier implements Job {
     }
 
     /** Reports that this snapshot was not restored, because it is obsolete or unreadable. The state is unchanged. */
-    public record NotInstalled(SnapshotStore.Id id) implements Mail<ExecutionEvents> {
+    public record NotInstalled(SnapshotStore.Id id) implements LoopEvent<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
             loop.onNotInstalled(id);
@@ -169,11 +169,11 @@ public final class Applier implements Job {
 
     private final SlotExecution execution;
     private final SnapshotRestorer snapshots;
-    private final Awaiting awaiting;
+    private final CompletionSink completionSink;
     private final Mailbox<? extends ExecutionEvents> mailbox;
     private final Meters meters;
 
-    private final Handover<Task> tasks = new Handover<>();
+    private final BatchQueue<Task> tasks = new BatchQueue<>();
     private volatile boolean stopping;
     private volatile boolean wakes = true;
     private final AtomicLong backlogBytes = new AtomicLong();
@@ -193,7 +193,7 @@ public final class Applier implements Job {
      * Creates the applier.
      * @param snapshots restores snapshots
      * @param executed the last slot that is already executed
-     * @param awaiting receives the results of the commands
+     * @param completionSink receives the results of the commands
      * @param mailbox receives progress and other events for the loop
      * @param meters record the time that each slot takes
      */
@@ -201,12 +201,12 @@ public final class Applier implements Job {
             SlotExecution execution,
             SnapshotRestorer snapshots,
             long executed,
-            Awaiting awaiting,
+            CompletionSink completionSink,
             Mailbox<? extends ExecutionEvents> mailbox,
             Meters meters) {
         this.execution = execution;
         this.snapshots = snapshots;
-        this.awaiting = awaiting;
+        this.completionSink = completionSink;
         this.executed = executed;
         this.executedUpTo = executed;
         this.mailbox = mailbox;
@@ -217,40 +217,40 @@ public final class Applier implements Job {
 
     public void execute(long slot, Value value) {
         backlogBytes.addAndGet(value.bytes() + SLOT_OVERHEAD_BYTES);
-        tasks.say(new Execute(slot, value));
+        tasks.add(new Execute(slot, value));
     }
 
     /**
      * Runs a read once a slot is executed. If its result must not be returned, the loop receives {@link NotAnswered}.
      */
     public void read(long slot, ReadTask read, BooleanSupplier mayAnswer) {
-        tasks.say(new Read(slot, read, mayAnswer));
+        tasks.add(new Read(slot, read, mayAnswer));
     }
 
     /** Runs a watch's query now, and again after each change. A watch that has ended is removed. */
-    public void watch(Watches.Question question) {
+    public void watch(Watches.WatchedQuery watchedQuery) {
         run(() -> {
-            if (question.look(at())) {
-                snapshots.execution().watches().add(null, question);
+            if (watchedQuery.reevaluate(at())) {
+                snapshots.execution().watches().add(null, watchedQuery);
             } else {
-                snapshots.execution().watches().remove(null, question);
+                snapshots.execution().watches().remove(null, watchedQuery);
             }
         });
     }
 
     /** Runs a task on the apply thread, between two slots. */
     public void run(Runnable work) {
-        tasks.say(new Other(work));
+        tasks.add(new Other(work));
     }
 
-    /** Runs a task before any task that is queued later. Only {@link #hurry} wakes the thread for this task alone. */
+    /** Runs a task before any task that is queued later. Only {@link #flushLazyTasks} wakes the thread for this task alone. */
     public void runBeforeNext(Runnable work) {
-        tasks.mention(new Other(work));
+        tasks.addLazily(new Other(work));
     }
 
     /** Makes the next handoff include the tasks from {@link #runBeforeNext}. Called periodically. */
-    public void hurry() {
-        tasks.hurry();
+    public void flushLazyTasks() {
+        tasks.markUrgent();
     }
 
     /**
@@ -260,7 +260,7 @@ public final class Applier implements Job {
      * @param above the state is captured only if a slot after this one has been executed
      */
     public void capture(Consumer<CapturedState> writer, long above) {
-        tasks.say(new Capture(writer, above));
+        tasks.add(new Capture(writer, above));
     }
 
     /** {@return whether this node is a witness, which stores only the log and other members' snapshots} */
@@ -292,17 +292,17 @@ public final class Applier implements Job {
 
     /** Requests the last durable slot of the state machine's own store. The response is {@link Stored}. */
     public void askStored() {
-        tasks.say(new AskStored());
+        tasks.add(new AskStored());
     }
 
     /** Requests the ids of the open sessions. The response is {@link ExecutionEvents#onOpenSessions}. */
     public void askSessions() {
-        tasks.say(new AskSessions());
+        tasks.add(new AskSessions());
     }
 
     /** Requests that a snapshot be restored. The response is {@link Installed} or {@link NotInstalled}. */
     public void install(SnapshotStore.Id id) {
-        tasks.say(new Install(id));
+        tasks.add(new Install(id));
     }
 
     /** Sets whether progress wakes the loop. If not, the loop sees the progress in its next turn. */
@@ -340,7 +340,7 @@ public final class Applier implements Job {
      * that has a result must never see an earlier slot. Any thread may call this.
      */
     public long shownUpTo() {
-        return Math.max(executed, awaiting.answeredUpTo());
+        return Math.max(executed, completionSink.answeredUpTo());
     }
 
     /** Stops the thread after the current task, and abandons the queued tasks. Any thread may call this. */
@@ -364,7 +364,7 @@ public final class Applier implements Job {
     @Override
     public boolean step() {
         boolean more = tasks.take(taken, 0);
-        workOff(Integer.MAX_VALUE);
+        runTaken(Integer.MAX_VALUE);
         return more && !stopping;
     }
 
@@ -381,20 +381,20 @@ public final class Applier implements Job {
     /** Runs up to {@code most} waiting tasks, in order. */
     public void work(int most) {
         tasks.poll(taken);
-        workOff(most);
+        runTaken(most);
     }
 
-    private void workOff(int most) {
+    private void runTaken(int most) {
         for (int left = Math.min(most, taken.size()); left > 0 && !stopping; left--) {
             taken.remove().run(this);
             Thread.interrupted(); // a query or callback may have left the interrupt flag set, which would close a file
         }
-        awaiting.flush();
+        completionSink.flush();
         publish();
-        meters.tellForces();
+        meters.reportFsyncs();
         Watches watches = snapshots.execution().watches();
         if (!watches.isEmpty()) { // watches run last, so that they do not delay commands
-            watches.look(at());
+            watches.reevaluate(at());
         }
     }
 
@@ -407,13 +407,13 @@ public final class Applier implements Job {
             throw new IllegalStateException("slot " + slot + " is out of order: the last executed slot is " + executed);
         }
         Meters.Begun begun = meters.apply();
-        awaiting.executes(slot);
-        execution.execute(slot, value, awaiting);
+        completionSink.executes(slot);
+        execution.execute(slot, value, completionSink);
         meters.applied(begun, slot, value);
         executed = slot;
         runWaiting();
         if (executed % PUBLISH_SLOTS == 0) {
-            awaiting.flush();
+            completionSink.flush();
             publish();
         }
     }
@@ -481,7 +481,7 @@ public final class Applier implements Job {
             return;
         }
         LOG.info("restored a snapshot of slot {}, {} bytes; was at slot {}", id.slot(), id.bytes(), executed);
-        awaiting.skipped(); // before any command after the snapshot is executed
+        completionSink.skipped(); // before any command after the snapshot is executed
         executed = id.slot();
         installed = executed;
         keptUpTo = executed;

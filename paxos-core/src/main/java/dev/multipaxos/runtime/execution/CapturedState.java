@@ -4,9 +4,9 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.session.SessionTable;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public record CapturedState(
         long slot,
         SessionTable sessions,
-        Levels levels,
+        FeatureLevels levels,
         @Nullable Register members,
         long instanceId,
         Snapshot application) {
@@ -38,7 +38,7 @@ public record CapturedState(
      * @param nowMillis the wall-clock time
      * @throws IOException if {@code out} or the state machine fails
      */
-    public void writeTo(OutputStream out, FoundingRecord founding, long nowMillis) throws IOException {
+    public void writeTo(OutputStream out, BootstrapConfig founding, long nowMillis) throws IOException {
         int count = sessions.sessions().size();
         SessionTable.write(
                 new SnapshotPart.Header(

@@ -8,12 +8,12 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.session.Sessions;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -37,16 +37,16 @@ public final class Execution<C, R> implements SlotExecution {
 
     private final InterruptClearingMachine<C, R> stateMachine;
     private final Codec<C> commandCodec;
-    private final boolean decodesAtOnce;
-    private final Answers<R> answers;
+    private final boolean hasFastDecode;
+    private final ResponseEncoder<R> responseEncoder;
     private final Sessions sessions;
-    private final AgreedLevels levels;
+    private final ClusterFeatureLevels levels;
     private final ChosenMembers members;
     private final @Nullable DurableStateMachine<C, R> durable; // the state machine, if it has a store of its own
     private final StateIdentity identity = new StateIdentity();
     private final Watches watches = new Watches();
     private final LogEvents events;
-    private @Nullable Intervals intervals; // null while the journal is replayed
+    private @Nullable DigestAccumulator digestAccumulator; // null while the journal is replayed
     private volatile int sessionCount;
     private volatile long answerBytes;
     private volatile long logTimeMillis;
@@ -60,7 +60,7 @@ public final class Execution<C, R> implements SlotExecution {
                 commands,
                 answers,
                 sessions,
-                new AgreedLevels(0, new Levels(Levels.KNOWN, 0, 0, 0)),
+                new ClusterFeatureLevels(0, new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0)),
                 new ChosenMembers(Configuration.majority(1)));
     }
 
@@ -69,12 +69,12 @@ public final class Execution<C, R> implements SlotExecution {
             Codec<C> commands,
             Codec<R> answers,
             Sessions sessions,
-            AgreedLevels levels,
+            ClusterFeatureLevels levels,
             ChosenMembers members) {
         this.stateMachine = new InterruptClearingMachine<>(stateMachine);
         this.commandCodec = commands;
-        this.decodesAtOnce = commands.getClass() == Codec.bytes().getClass();
-        this.answers = new Answers<>(answers);
+        this.hasFastDecode = commands.getClass() == Codec.bytes().getClass();
+        this.responseEncoder = new ResponseEncoder<>(answers);
         this.sessions = sessions;
         this.levels = levels;
         this.members = members;
@@ -109,8 +109,8 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /** Enables digests of the state machine's results and state. Must be called before the apply thread starts. */
-    public void sumUpBy(Intervals by) {
-        intervals = by;
+    public void enableDigests(DigestAccumulator by) {
+        digestAccumulator = by;
     }
 
     /**
@@ -131,13 +131,15 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     @Override
-    public void execute(long slot, Value value, Outcomes outcomes) {
+    public void execute(long slot, Value value, ResultSink resultSink) {
         if (value instanceof Value.Batch chosen) {
-            execute(slot, chosen, outcomes);
+            execute(slot, chosen, resultSink);
         } else if (members.read(slot, value)) {
             levels.raise(
                     "Slot " + slot + " of the log",
-                    value instanceof Value.Reconfigure change ? Levels.of(change.members()) : Levels.MEMBERS);
+                    value instanceof Value.Reconfigure change
+                            ? FeatureLevels.of(change.members())
+                            : FeatureLevels.MEMBERS);
         }
         if (durable != null) {
             durable.executed(slot, entries(slot, sessions.takeChanges()));
@@ -151,10 +153,10 @@ public final class Execution<C, R> implements SlotExecution {
         return members.with(identity.with(slot, levels.now(), levels.with(ofSessions), levelsChanged));
     }
 
-    private void execute(long slot, Value.Batch chosen, Outcomes outcomes) {
+    private void execute(long slot, Value.Batch chosen, ResultSink resultSink) {
         CommandReader command = read(slot, chosen);
-        if (intervals != null && intervals.endBefore(sessions.logTimeMillis(), chosen.stampMillis())) {
-            intervals.end(at(slot - 1));
+        if (digestAccumulator != null && digestAccumulator.endBefore(sessions.logTimeMillis(), chosen.stampMillis())) {
+            digestAccumulator.end(at(slot - 1));
         }
         sessions.beginBatch(slot, chosen.stampMillis());
         while (command.next()) {
@@ -168,13 +170,13 @@ public final class Execution<C, R> implements SlotExecution {
             }
         }
         sessions.expire();
-        Place at = at(slot);
+        ApplyContext at = at(slot);
         events.ended(at, sessions.takeEnded());
         events.fire(at);
         command.rewind();
         while (command.next()) {
-            at.session = events.told(command.session());
-            execute(at, command, outcomes);
+            at.session = events.visibleSession(command.session());
+            execute(at, command, resultSink);
             events.ended(at, sessions.takeEnded());
             Thread.interrupted(); // the state machine, a codec or a callback may have left the interrupt flag set
         }
@@ -189,44 +191,44 @@ public final class Execution<C, R> implements SlotExecution {
         }
     }
 
-    private void execute(StateMachine.Context at, CommandReader command, Outcomes outcomes) {
+    private void execute(StateMachine.Context at, CommandReader command, ResultSink resultSink) {
         switch (command.kind()) {
-            case OPEN -> outcomes.ended(command, Status.OK, SESSION_ID.encode(sessions.open()));
+            case OPEN -> resultSink.ended(command, Status.OK, SESSION_ID.encode(sessions.open()));
             case KEEP_ALIVE ->
-                outcomes.ended(
+                resultSink.ended(
                         command,
                         sessions.keepAlive(command.session()) ? Status.OK : Status.SESSION_EXPIRED,
                         Bytes.EMPTY);
             case CLOSE ->
-                outcomes.ended(
+                resultSink.ended(
                         command, sessions.close(command.session()) ? Status.OK : Status.SESSION_EXPIRED, Bytes.EMPTY);
             case RAISE -> levels.raise(at.slot(), command.payload()); // no caller waits for a result
             case APPLY -> {
                 switch (sessions.judge(command.session(), command.sequence(), command.acknowledgedBelow())) {
                     case EXECUTE -> {
                         Bytes answer = apply(at, command);
-                        if (intervals != null) {
-                            intervals.answered(at.slot(), command.session(), command.sequence(), answer);
+                        if (digestAccumulator != null) {
+                            digestAccumulator.answered(at.slot(), command.session(), command.sequence(), answer);
                         }
                         sessions.answer(command.session(), command.sequence(), answer);
-                        answered(command, answer, outcomes);
+                        answered(command, answer, resultSink);
                     }
                     case REPEATED ->
-                        answered(command, sessions.remembered(command.session(), command.sequence()), outcomes);
-                    case ACKNOWLEDGED -> outcomes.ended(command, Status.ALREADY_ACKNOWLEDGED, Bytes.EMPTY);
-                    case OUTSIDE_WINDOW -> outcomes.ended(command, Status.OUTSIDE_WINDOW, Bytes.EMPTY);
-                    case EXPIRED -> outcomes.ended(command, Status.SESSION_EXPIRED, Bytes.EMPTY);
+                        answered(command, sessions.remembered(command.session(), command.sequence()), resultSink);
+                    case ACKNOWLEDGED -> resultSink.ended(command, Status.ALREADY_ACKNOWLEDGED, Bytes.EMPTY);
+                    case OUTSIDE_WINDOW -> resultSink.ended(command, Status.OUTSIDE_WINDOW, Bytes.EMPTY);
+                    case EXPIRED -> resultSink.ended(command, Status.SESSION_EXPIRED, Bytes.EMPTY);
                 }
             }
         }
     }
 
-    private static void answered(CommandReader command, Bytes answer, Outcomes outcomes) {
-        String problem = Answers.problem(answer);
+    private static void answered(CommandReader command, Bytes answer, ResultSink resultSink) {
+        String problem = ResponseEncoder.problem(answer);
         if (problem == null) {
-            outcomes.ended(command, Status.OK, answer);
+            resultSink.ended(command, Status.OK, answer);
         } else {
-            outcomes.ended(command, Status.QUERY_FAILED, Bytes.utf8(problem));
+            resultSink.ended(command, Status.QUERY_FAILED, Bytes.utf8(problem));
         }
     }
 
@@ -258,7 +260,7 @@ public final class Execution<C, R> implements SlotExecution {
         if (!watches.isEmpty()) {
             watches.changed(topic(decoded));
         }
-        return answers.encode(answer);
+        return responseEncoder.encode(answer);
     }
 
     private C decode(Bytes command) {
@@ -360,8 +362,8 @@ public final class Execution<C, R> implements SlotExecution {
         } finally {
             Thread.interrupted();
         }
-        if (intervals != null) {
-            intervals.skipped();
+        if (digestAccumulator != null) {
+            digestAccumulator.skipped();
         }
         watches.changed(null);
         publish();
@@ -397,8 +399,8 @@ public final class Execution<C, R> implements SlotExecution {
      * {@return whether {@link #problem} is fast for every command, and so may be called on the event loop} This is
      * known only for {@link Codec#bytes}.
      */
-    public boolean decodesAtOnce() {
-        return decodesAtOnce;
+    public boolean hasFastDecode() {
+        return hasFastDecode;
     }
 
     /**
@@ -406,8 +408,8 @@ public final class Execution<C, R> implements SlotExecution {
      * @param slot the last executed slot
      * @return that slot, with the log time after it
      */
-    Place at(long slot) {
-        return new Place(
+    ApplyContext at(long slot) {
+        return new ApplyContext(
                 slot,
                 Instant.ofEpochMilli(sessions.logTimeMillis()),
                 levels.now().version());
@@ -415,7 +417,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     /** Runs a client's query, and propagates exceptions from the state machine or a codec. Apply thread only. */
     public Bytes query(StateMachine.Context at, Bytes query) {
-        return answers.encodeOrThrow(stateMachine.query(at, decode(query)));
+        return responseEncoder.encodeOrThrow(stateMachine.query(at, decode(query)));
     }
 
     private void publish() {
@@ -460,7 +462,7 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /** {@return the feature levels of the cluster and of this node} */
-    public AgreedLevels levels() {
+    public ClusterFeatureLevels levels() {
         return levels;
     }
 

@@ -13,7 +13,7 @@ public interface ExecutionEvents {
     void onOpenSessions(List<Long> ids);
 
     /** Reports the digest of a completed interval of the log. */
-    void onInterval(Interval interval);
+    void onInterval(IntervalDigest interval);
 
     /** Reports that a slot is durable in the state machine's own store. */
     void onStored(long slot);

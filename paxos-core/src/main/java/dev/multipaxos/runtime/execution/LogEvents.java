@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.execution;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
 import dev.multipaxos.runtime.loop.InterruptFlag;
-import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.FeatureLevels;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,11 +23,11 @@ public final class LogEvents {
     private static final Instant LAST = Instant.ofEpochMilli(NEVER);
 
     private final StateMachine<?, ?> machine;
-    private final AgreedLevels levels;
+    private final ClusterFeatureLevels levels;
     private final Watches watches;
     private final boolean used;
 
-    LogEvents(StateMachine<?, ?> machine, AgreedLevels levels, Watches watches) {
+    LogEvents(StateMachine<?, ?> machine, ClusterFeatureLevels levels, Watches watches) {
         this.machine = machine;
         this.levels = levels;
         this.watches = watches;
@@ -39,11 +39,11 @@ public final class LogEvents {
      * events does not enable them in its log.
      */
     public static boolean uses(StateMachine<?, ?> machine) {
-        return implement(innermost(machine), "nextTimer") || mindsSessions(machine);
+        return implement(innermost(machine), "nextTimer") || handlesSessionEnd(machine);
     }
 
     /** {@return whether the state machine handles the end of a session, and so may keep state that a session owns} */
-    public static boolean mindsSessions(StateMachine<?, ?> machine) {
+    public static boolean handlesSessionEnd(StateMachine<?, ?> machine) {
         return implement(innermost(machine), "sessionEnded", StateMachine.Context.class, long.class);
     }
 
@@ -71,19 +71,19 @@ public final class LogEvents {
     }
 
     private boolean haveBegun() {
-        return used && levels.now().covers(Levels.EVENTS);
+        return used && levels.now().covers(FeatureLevels.EVENTS);
     }
 
     /**
      * {@return the session id that the state machine sees for a command} It is 0 as long as the state machine would not
      * be notified of the session's end.
      */
-    long told(long session) {
+    long visibleSession(long session) {
         return !used || haveBegun() ? session : 0;
     }
 
     /** Notifies the state machine of sessions that have ended. */
-    void ended(Place at, List<Long> sessions) {
+    void ended(ApplyContext at, List<Long> sessions) {
         if (sessions.isEmpty() || !haveBegun()) {
             return;
         }
@@ -102,7 +102,7 @@ public final class LogEvents {
      * Fires the timer if it is due at the new log time. The timer fires at most once per slot, so a state machine that
      * does not advance it cannot block execution.
      */
-    void fire(Place at) {
+    void fire(ApplyContext at) {
         if (nextMillis() > at.logTime().toEpochMilli()) {
             return;
         }

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.wire.ReadTerms;
+import dev.multipaxos.wire.client.ReadTerms;
 import java.util.function.BooleanSupplier;
 
 /** A pending read. It gets a read index from the leader, and runs on the apply thread once that slot is executed. */

@@ -11,8 +11,8 @@ public interface SlotExecution {
      *
      * @param slot the slot, which directly follows the previous one
      * @param value its chosen value
-     * @param outcomes receives the result of each command
+     * @param resultSink receives the result of each command
      * @throws IllegalStateException if the value cannot be read or the state machine throws; it names slot and command
      */
-    void execute(long slot, Value value, Outcomes outcomes);
+    void execute(long slot, Value value, ResultSink resultSink);
 }

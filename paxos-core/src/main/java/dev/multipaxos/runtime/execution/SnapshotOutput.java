@@ -18,7 +18,7 @@ public final class SnapshotOutput extends OutputStream {
     private static final int BUFFER_BYTES = 64 << 10;
 
     private final SnapshotStore.Writer writer;
-    private final BooleanSupplier given;
+    private final BooleanSupplier abandoned;
     private final byte[] buffer = new byte[BUFFER_BYTES];
     private int filled;
     private @Nullable IOException failure;
@@ -27,17 +27,17 @@ public final class SnapshotOutput extends OutputStream {
     /**
      * Creates the stream.
      * @param writer receives the bytes
-     * @param given returns whether the snapshot was abandoned
+     * @param abandoned returns whether the snapshot was abandoned
      */
-    public SnapshotOutput(SnapshotStore.Writer writer, BooleanSupplier given) {
+    public SnapshotOutput(SnapshotStore.Writer writer, BooleanSupplier abandoned) {
         this.writer = writer;
-        this.given = given;
+        this.abandoned = abandoned;
     }
 
     @Override
     public void write(int single) throws IOException {
         if (filled == buffer.length) {
-            empty();
+            flushBuffer();
         }
         buffer[filled++] = (byte) single;
     }
@@ -49,7 +49,7 @@ public final class SnapshotOutput extends OutputStream {
         int left = length;
         while (left > 0) {
             if (filled == buffer.length) {
-                empty();
+                flushBuffer();
             }
             int part = Math.min(left, buffer.length - filled);
             System.arraycopy(source, at, buffer, filled, part);
@@ -59,7 +59,7 @@ public final class SnapshotOutput extends OutputStream {
         }
     }
 
-    private void empty() throws IOException {
+    private void flushBuffer() throws IOException {
         check();
         int length = filled;
         filled = 0;
@@ -81,7 +81,7 @@ public final class SnapshotOutput extends OutputStream {
         if (bug != null) {
             throw bug;
         }
-        if (failure == null && given.getAsBoolean()) {
+        if (failure == null && abandoned.getAsBoolean()) {
             failure = new IOException("the node is stopping");
         }
         if (failure != null) {
@@ -93,7 +93,7 @@ public final class SnapshotOutput extends OutputStream {
     public void finish() throws IOException {
         check();
         if (filled > 0) {
-            empty();
+            flushBuffer();
         }
     }
 

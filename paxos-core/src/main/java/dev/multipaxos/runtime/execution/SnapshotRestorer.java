@@ -3,11 +3,11 @@ package dev.multipaxos.runtime.execution;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.InstanceId;
-import dev.multipaxos.wire.SnapshotCodec;
-import dev.multipaxos.wire.SnapshotPart;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -23,7 +23,7 @@ import org.slf4j.Logger;
  * @param founding the bootstrap configuration, which the snapshot must match
  * @param execution the state to restore
  */
-public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Execution<?, ?> execution) {
+public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Execution<?, ?> execution) {
     private static final Logger LOG = NodeLog.of(SnapshotRestorer.class);
 
     /**

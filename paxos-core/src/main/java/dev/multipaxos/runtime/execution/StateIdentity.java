@@ -2,10 +2,10 @@ package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.DurableStateMachine.Entry;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.InstanceId;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.StoreBinding;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.StoreBinding;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +55,7 @@ public final class StateIdentity {
     void storeOpened(long slot, List<Entry> entries) throws WireException {
         for (Entry entry : entries) {
             Bytes value = entry.value();
-            if (value != null && entry.key().equals(AgreedLevels.KEY)) {
+            if (value != null && entry.key().equals(ClusterFeatureLevels.KEY)) {
                 stored = StoreBinding.decode(value);
             }
         }
@@ -74,7 +74,7 @@ public final class StateIdentity {
      * Adds the binding to the entries of a slot, unless the stored binding is current and the slot does not overwrite
      * it.
      */
-    List<Entry> with(long slot, Levels levels, List<Entry> changed, boolean levelsChanged) {
+    List<Entry> with(long slot, FeatureLevels levels, List<Entry> changed, boolean levelsChanged) {
         StoreBinding binding = stored;
         long id = instanceId;
         boolean isCurrent = binding != null && binding.instanceId() == id && id != InstanceId.PENDING;
@@ -84,8 +84,8 @@ public final class StateIdentity {
         binding = new StoreBinding(storageId, clusterId, id, slot);
         stored = binding;
         List<Entry> all = new ArrayList<>(changed);
-        all.removeIf(entry -> entry.key().equals(AgreedLevels.KEY));
-        all.add(new Entry(AgreedLevels.KEY, binding.encode(levels)));
+        all.removeIf(entry -> entry.key().equals(ClusterFeatureLevels.KEY));
+        all.add(new Entry(ClusterFeatureLevels.KEY, binding.encode(levels)));
         return all;
     }
 }

@@ -18,17 +18,17 @@ import org.jspecify.annotations.Nullable;
 public final class Watches {
 
     /** A watched query. */
-    public interface Question {
+    public interface WatchedQuery {
         /**
          * Runs the query after a change, to check whether its result has changed.
          * @param at the last executed position
          * @return whether the query should stay registered
          */
-        boolean look(StateMachine.Context at);
+        boolean reevaluate(StateMachine.Context at);
     }
 
     /** The queries by topic. The null key holds those that any change may affect. */
-    private final Map<@Nullable String, Set<Question>> byTopic = new HashMap<>();
+    private final Map<@Nullable String, Set<WatchedQuery>> byTopic = new HashMap<>();
 
     private final Set<@Nullable String> changed = new HashSet<>(); // the topics that have changed
     private boolean allChanged;
@@ -41,16 +41,16 @@ public final class Watches {
     /**
      * Registers a query to run again after changes.
      * @param topic the query's topic; null if any change may affect it
-     * @param question the query, which has just run
+     * @param query the query, which has just run
      */
-    public void add(@Nullable String topic, Question question) {
-        byTopic.computeIfAbsent(topic, about -> new LinkedHashSet<>()).add(question);
+    public void add(@Nullable String topic, WatchedQuery query) {
+        byTopic.computeIfAbsent(topic, about -> new LinkedHashSet<>()).add(query);
     }
 
     /** Removes a query if it is registered. */
-    public void remove(@Nullable String topic, Question question) {
-        Set<Question> about = byTopic.get(topic);
-        if (about != null && about.remove(question) && about.isEmpty()) {
+    public void remove(@Nullable String topic, WatchedQuery query) {
+        Set<WatchedQuery> about = byTopic.get(topic);
+        if (about != null && about.remove(query) && about.isEmpty()) {
             byTopic.remove(topic);
         }
     }
@@ -65,7 +65,7 @@ public final class Watches {
     }
 
     /** Runs the queries whose results may have changed, once for all commands since the last call. */
-    void look(StateMachine.Context at) {
+    void reevaluate(StateMachine.Context at) {
         if (!allChanged && changed.isEmpty()) {
             return;
         }
@@ -74,10 +74,10 @@ public final class Watches {
         allChanged = false;
         changed.clear();
         for (String topic : topics) {
-            List<Question> asked = new ArrayList<>(byTopic.getOrDefault(topic, Set.of()));
-            for (Question question : asked) {
-                if (!question.look(at)) {
-                    remove(topic, question);
+            List<WatchedQuery> asked = new ArrayList<>(byTopic.getOrDefault(topic, Set.of()));
+            for (WatchedQuery query : asked) {
+                if (!query.reevaluate(at)) {
+                    remove(topic, query);
                 }
                 InterruptFlag.clear();
             }

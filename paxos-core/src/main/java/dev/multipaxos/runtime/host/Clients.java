@@ -6,11 +6,11 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.LogEvents;
 import dev.multipaxos.spi.Caller;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.ClientMessage.Presence;
-import dev.multipaxos.wire.GroupEntry;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Presence;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,24 +28,24 @@ final class Clients {
     private static final Logger LOG = LoggerFactory.getLogger(Clients.class);
 
     /** The maximum number of lookups that wait for the catalog. Further ones are dropped, and their clients retry. */
-    private static final int DOUBTS_MAX = 16_384;
+    private static final int PENDING_LOOKUPS_MAX = 16_384;
 
     /** A lookup of a name that is not in the local catalog. */
-    private record Doubt(long connection, ClientMessage.Locate question) {}
+    private record PendingLookup(long connection, ClientMessage.Locate question) {}
 
     private final HostParts host;
-    private final Groups groups;
+    private final GroupReconciler groupReconciler;
 
     // These maps index the same pairs: a running group, and a connection that its node knows.
     private final Map<Long, Set<HostedGroup<?, ?, ?>>> called = new HashMap<>();
     private final Map<HostedGroup<?, ?, ?>, Set<Long>> callers = new HashMap<>();
 
-    private List<Doubt> doubts = new ArrayList<>();
+    private List<PendingLookup> pendingLookups = new ArrayList<>();
     private boolean readsCatalog;
 
-    Clients(HostParts host, Groups groups) {
+    Clients(HostParts host, GroupReconciler groupReconciler) {
         this.host = host;
-        this.groups = groups;
+        this.groupReconciler = groupReconciler;
     }
 
     void onMessage(long connection, Caller caller, ClientMessage message) {
@@ -70,7 +70,7 @@ final class Clients {
     // ---- calls
 
     private void onRouted(long connection, Caller caller, ClientMessage.Routed routed) throws WireException {
-        HostedGroup<?, ?, ?> group = groups.get(routed.group());
+        HostedGroup<?, ?, ?> group = groupReconciler.get(routed.group());
         if (routed.frame().length() == 0) {
             if (group != null && remove(called, connection, group)) {
                 release(group, connection);
@@ -80,7 +80,7 @@ final class Clients {
         long call = idOfCall(ClientCodec.decode(routed.frame()));
         HostedGroup.Open<?, ?, ?> open = group == null ? null : group.running();
         if (open == null) {
-            sendAway(connection, routed.group(), call);
+            redirect(connection, routed.group(), call);
             return;
         }
         if (called.computeIfAbsent(connection, none -> new LinkedHashSet<>()).add(group)) {
@@ -104,7 +104,7 @@ final class Clients {
     }
 
     /** Responds like a member that knows no leader, so that the client looks up the group again. */
-    private void sendAway(long connection, int group, long call) {
+    private void redirect(long connection, int group, long call) {
         Bytes refusal = ClientCodec.head(new ClientMessage.NotLeader(call, 0, Map.of()));
         send(connection, new ClientMessage.Routed(group, refusal));
     }
@@ -130,7 +130,7 @@ final class Clients {
     void onStopped(HostedGroup<?, ?, ?> group) {
         for (long connection : callers.getOrDefault(group, Set.of())) {
             remove(called, connection, group);
-            sendAway(connection, group.entry().id(), 0);
+            redirect(connection, group.entry().id(), 0);
         }
         callers.remove(group);
     }
@@ -155,20 +155,20 @@ final class Clients {
         ClientMessage.Located known = locate(question);
         if (known.group() != 0 || question.name().length() > GroupType.NAME_BYTES_MAX) {
             send(connection, known);
-        } else if (doubts.size() < DOUBTS_MAX) {
-            doubts.add(new Doubt(connection, question));
+        } else if (pendingLookups.size() < PENDING_LOOKUPS_MAX) {
+            pendingLookups.add(new PendingLookup(connection, question));
             readCatalog();
         }
     }
 
     /** Starts one read for all waiting lookups, so that clients cannot exhaust the catalog's request budget. */
     private void readCatalog() {
-        if (readsCatalog || doubts.isEmpty()) {
+        if (readsCatalog || pendingLookups.isEmpty()) {
             return;
         }
         readsCatalog = true;
-        List<Doubt> asked = doubts;
-        doubts = new ArrayList<>();
+        List<PendingLookup> asked = pendingLookups;
+        pendingLookups = new ArrayList<>();
         CompletableFuture<?> unused = host.catalogNode()
                 .calls()
                 .read(
@@ -178,10 +178,10 @@ final class Clients {
                 .whenComplete((done, failure) -> host.mailbox().add(loop -> onCatalogRead(asked, failure)));
     }
 
-    private void onCatalogRead(List<Doubt> asked, @Nullable Throwable failure) {
+    private void onCatalogRead(List<PendingLookup> asked, @Nullable Throwable failure) {
         readsCatalog = false;
         if (failure == null) {
-            asked.forEach(doubt -> send(doubt.connection(), locate(doubt.question())));
+            asked.forEach(pendingLookup -> send(pendingLookup.connection(), locate(pendingLookup.question())));
         } else {
             LOG.debug("host {} cannot respond to group lookups from clients: {}", host.self(), failure.getMessage());
         }
@@ -194,7 +194,7 @@ final class Clients {
         if (entry == null || entry.ending()) {
             return new ClientMessage.Located(question.id(), 0, List.of(), Presence.ABSENT, 0, false);
         }
-        HostedGroup<?, ?, ?> group = groups.get(entry.id());
+        HostedGroup<?, ?, ?> group = groupReconciler.get(entry.id());
         var open = group == null ? null : group.running();
         if (group == null || open == null) {
             Presence presence = group == null || group.failure() == null ? Presence.ABSENT : Presence.STOPPED;
@@ -206,6 +206,6 @@ final class Clients {
                 entry.hosts(),
                 Presence.RUNS,
                 group.view().leader(),
-                LogEvents.mindsSessions(open.machine()));
+                LogEvents.handlesSessionEnd(open.machine()));
     }
 }

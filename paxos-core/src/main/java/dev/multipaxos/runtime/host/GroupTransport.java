@@ -2,8 +2,8 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.client.ClientCodec;
 
 /**
  * The transport of a group's node. It reaches a member over the connection to that member's host, which the catalog's

@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.retry.Backoff;
-import dev.multipaxos.wire.GroupEntry;
-import dev.multipaxos.wire.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -18,8 +18,8 @@ final class GroupView {
     private volatile long slotsPerSecond;
     private long countedUpTo;
     private long triedNanos;
-    private boolean wasNamed; // Whether the listener was notified that there is no leader.
-    private int handOvers; // The number of leadership transfers attempted under the current leader.
+    private boolean reportedLeaderless; // Whether the listener was notified that there is no leader.
+    private int transferAttempts; // The number of leadership transfers attempted under the current leader.
 
     GroupView(long nowNanos) {
         this.sinceNanos = nowNanos;
@@ -36,8 +36,8 @@ final class GroupView {
         if (known != leader) {
             sinceNanos = nowNanos;
             leader = known;
-            wasNamed = false;
-            handOvers = 0;
+            reportedLeaderless = false;
+            transferAttempts = 0;
         }
         long behind = replica.knownUpTo() - (replica.slotOut() - 1);
         if (chosenUpTo != replica.chosenUpTo() || behindSlots != behind) {
@@ -70,8 +70,8 @@ final class GroupView {
 
     /** {@return whether the group has had no leader for the given time; true only once per leaderless period} */
     boolean takeLeaderless(long nowNanos, long forNanos) {
-        boolean isNews = leader == 0 && !wasNamed && nowNanos - sinceNanos >= forNanos;
-        wasNamed |= isNews;
+        boolean isNews = leader == 0 && !reportedLeaderless && nowNanos - sinceNanos >= forNanos;
+        reportedLeaderless |= isNews;
         return isNews;
     }
 
@@ -81,12 +81,12 @@ final class GroupView {
      */
     boolean takeHandOver(long nowNanos, long afterNanos) {
         long led = nowNanos - sinceNanos;
-        if (handOvers > 0
-                ? nowNanos - triedNanos < Backoff.delay(afterNanos, 64 * afterNanos, handOvers)
+        if (transferAttempts > 0
+                ? nowNanos - triedNanos < Backoff.delay(afterNanos, 64 * afterNanos, transferAttempts)
                 : led < afterNanos) {
             return false;
         }
-        handOvers++;
+        transferAttempts++;
         triedNanos = nowNanos;
         return true;
     }

@@ -7,11 +7,11 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.execution.CallFuture;
 import dev.multipaxos.runtime.host.catalog.Catalog;
-import dev.multipaxos.runtime.loop.Ending;
 import dev.multipaxos.runtime.loop.NodeThread;
-import dev.multipaxos.wire.CatalogCommand;
-import dev.multipaxos.wire.CatalogCommand.Answer;
-import dev.multipaxos.wire.GroupEntry;
+import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.GroupEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -47,13 +47,14 @@ public final class HostCalls {
         this.loop = loop;
         this.host = loop.parts();
         this.catalog = host.catalog();
-        this.isExecuting = () -> NodeThread.isDoing(host.crews().apply());
+        this.isExecuting = () -> NodeThread.isDoing(host.workerPools().apply());
     }
 
     /** Implements {@link dev.multipaxos.PaxosHost#create}. 0 replicas means three, or all hosts if there are fewer. */
     public CompletableFuture<Integer> create(GroupType<?, ?, ?> type, String name, int replicas) {
-        return told(() -> replicas(replicas)
-                .thenCompose(count -> ask(() -> new CatalogCommand.Create(type.name(), name, count, heard()))));
+        return admitAndRun(() -> replicas(replicas)
+                .thenCompose(
+                        count -> ask(() -> new CatalogCommand.Create(type.name(), name, count, reachableHosts()))));
     }
 
     /**
@@ -65,19 +66,20 @@ public final class HostCalls {
             return CompletableFuture.completedFuture(wanted > 0 ? wanted : REPLICAS);
         }
         return current(host.timing().callDeadline())
-                .thenApply(ignored ->
-                        (int) Stream.concat(hosts().stream(), heard().stream().filter(id -> catalog.host(id) == null))
-                                .distinct()
-                                .limit(REPLICAS)
-                                .count());
+                .thenApply(ignored -> (int) Stream.concat(
+                                hosts().stream(), reachableHosts().stream().filter(id -> catalog.host(id) == null))
+                        .distinct()
+                        .limit(REPLICAS)
+                        .count());
     }
 
     /** Implements {@link dev.multipaxos.PaxosHost#remove}. */
     public CompletableFuture<Integer> remove(String name, boolean force) {
-        return told(() -> ask(() -> new CatalogCommand.Remove(name, force))
+        return admitAndRun(() -> ask(() -> new CatalogCommand.Remove(name, force))
                 .thenCompose(id -> until(
                         id,
-                        () -> catalog.group(id) == null && loop.groups().get(id) == null,
+                        () -> catalog.group(id) == null
+                                && loop.groupReconciler().get(id) == null,
                         host.timing().callDeadline(),
                         () -> "group \"" + name + "\" is still being removed; its name becomes available when"
                                 + " a majority of its hosts have learned of the removal. If"
@@ -86,7 +88,7 @@ public final class HostCalls {
 
     /** Implements {@link dev.multipaxos.PaxosGroup#move}. */
     public CompletableFuture<Integer> move(String name, int from, int to) {
-        return told(() -> current(host.timing().callDeadline())
+        return admitAndRun(() -> current(host.timing().callDeadline())
                 .thenRun(() -> checkRenewal(name, from, to))
                 .thenCompose(ignored -> ask(() -> new CatalogCommand.Move(name, from, to)))
                 .thenCompose(id -> until(
@@ -105,7 +107,7 @@ public final class HostCalls {
         GroupEntry entry = catalog.group(name);
         if (from == to && entry != null) {
             List<Integer> others = entry.hosts().stream()
-                    .filter(id -> id != from && heard().contains(id))
+                    .filter(id -> id != from && reachableHosts().contains(id))
                     .toList();
             if (others.size() < entry.quorums().phase1()) {
                 throw new PaxosException.NotExecuted("host " + from + " does not delete group \"" + name
@@ -118,21 +120,21 @@ public final class HostCalls {
     /** A move is complete only when this host has also applied it, so that the caller's next call sees the result. */
     private boolean isMoving(int id) {
         GroupEntry entry = catalog.group(id);
-        HostedGroup<?, ?, ?> here = loop.groups().get(id);
+        HostedGroup<?, ?, ?> here = loop.groupReconciler().get(id);
         return (entry != null && entry.isMoving())
                 || (here != null && !here.entry().equals(entry));
     }
 
     /** Implements {@link dev.multipaxos.PaxosGroup#prefer}. */
     public CompletableFuture<Integer> prefer(String name, int leader) {
-        return told(() -> ask(() -> new CatalogCommand.Prefer(name, leader)));
+        return admitAndRun(() -> ask(() -> new CatalogCommand.Prefer(name, leader)));
     }
 
     /** Implements {@link dev.multipaxos.PaxosHost#retire}. */
     public CompletableFuture<Integer> retire(int id) {
-        return told(() -> current(host.timing().callDeadline())
+        return admitAndRun(() -> current(host.timing().callDeadline())
                 .thenCompose(ignored -> catalog.host(id) != null || hosts().contains(id)
-                        ? ask(() -> new CatalogCommand.Retire(id, heard()))
+                        ? ask(() -> new CatalogCommand.Retire(id, reachableHosts()))
                         : CompletableFuture.failedFuture(new PaxosException.NotExecuted(
                                 "there is no host " + id + "; the hosts are " + hosts())))
                 .thenCompose(moves -> until(
@@ -145,7 +147,7 @@ public final class HostCalls {
 
     /** A host that retires itself may learn of its removal from its peers before it reads that in the log. */
     private boolean isGone(int id) {
-        Ending why = loop.ending();
+        StopReason why = loop.stopReason();
         return host.catalogNode().replica().register().isRemoved(id)
                 || (id == host.self()
                         && why != null
@@ -155,8 +157,8 @@ public final class HostCalls {
 
     /** Implements {@link dev.multipaxos.PaxosHost#spread}. */
     public CompletableFuture<Integer> spread() {
-        return told(() -> current(host.timing().callDeadline())
-                .thenCompose(ignored -> ask(() -> new CatalogCommand.Spread(heard())))
+        return admitAndRun(() -> current(host.timing().callDeadline())
+                .thenCompose(ignored -> ask(() -> new CatalogCommand.Spread(reachableHosts())))
                 .thenCompose(moves -> until(
                         moves,
                         () -> catalog.moves() == 0,
@@ -169,12 +171,12 @@ public final class HostCalls {
         return host.catalogNode().calls().status().membership().members();
     }
 
-    private List<Integer> heard() {
-        Set<Integer> heard = host.catalogNode().gate().connected();
-        heard.removeIf(id -> catalog.host(id) != null
+    private List<Integer> reachableHosts() {
+        Set<Integer> reachableHosts = host.catalogNode().gate().connected();
+        reachableHosts.removeIf(id -> catalog.host(id) != null
                 && !loop.peers().inTouch().contains(id)); // A joining host may not have sent a heartbeat yet.
-        heard.add(host.self());
-        return List.copyOf(heard);
+        reachableHosts.add(host.self());
+        return List.copyOf(reachableHosts);
     }
 
     // ---- calls of a group
@@ -186,7 +188,7 @@ public final class HostCalls {
         GroupEntry entry = catalog.group(name);
         return entry == null || !entry.type().equals(type.name())
                 ? null
-                : (HostedGroup<S, C, R>) loop.groups().get(entry.id());
+                : (HostedGroup<S, C, R>) loop.groupReconciler().get(entry.id());
     }
 
     /**
@@ -209,7 +211,7 @@ public final class HostCalls {
         };
         // A lagging catalog may list an earlier group of this name, so only a current one can rule the group out.
         Supplier<CompletableFuture<Boolean>> decided = () -> awaitInTurn(name, isDecided, deadlineNanos);
-        return told(() -> (isPlacedHere(type, name)
+        return admitAndRun(() -> (isPlacedHere(type, name)
                         ? decided.get().thenApply(ignored -> true)
                         : CompletableFuture.completedFuture(false))
                 .thenCompose(waited -> waited && isPlacedHere(type, name)
@@ -320,7 +322,7 @@ public final class HostCalls {
             int result, BooleanSupplier isDone, Duration deadline, Supplier<String> otherwise) {
         return await(isDone, deadlineNanos(deadline)).handle((done, failure) -> {
             if (failure != null) {
-                throw Objects.requireNonNull(loop.ending(), "a wait fails only when the host stops")
+                throw Objects.requireNonNull(loop.stopReason(), "a wait fails only when the host stops")
                         .exception(true);
             } else if (!done) {
                 throw new PaxosException.OutcomeUnknown(otherwise.get());
@@ -332,7 +334,7 @@ public final class HostCalls {
     /** {@return whether the condition became true before the deadline} */
     private CompletableFuture<Boolean> await(BooleanSupplier isTrue, long deadlineNanos) {
         CompletableFuture<Boolean> over = new CompletableFuture<>();
-        loop.waits().add(isTrue, deadlineNanos, why -> {
+        loop.conditionWaiters().add(isTrue, deadlineNanos, why -> {
             if (why == null) {
                 over.complete(isTrue.getAsBoolean());
             } else {
@@ -350,17 +352,17 @@ public final class HostCalls {
      * Counts a call against the budget, and completes it on a callback thread, so that the application's stages never
      * run on the threads that complete its steps.
      */
-    private <T> CompletableFuture<T> told(Supplier<CompletableFuture<T>> steps) {
-        if (!host.room().enter(1, 0)) {
+    private <T> CompletableFuture<T> admitAndRun(Supplier<CompletableFuture<T>> steps) {
+        if (!host.requestBudget().enter(1, 0)) {
             return CompletableFuture.failedFuture(
-                    new PaxosException.Overloaded("host " + host.self() + " has too many pending calls: " + host.room()
-                            + " (Limits.pendingCalls); the call was rejected, try again later"));
+                    new PaxosException.Overloaded("host " + host.self() + " has too many pending calls: "
+                            + host.requestBudget() + " (Limits.pendingCalls); the call was rejected, try again later"));
         }
         CompletableFuture<T> future = new CallFuture<>(isExecuting);
         CompletableFuture<?> unused = CompletableFuture.completedFuture(steps)
                 .thenCompose(Supplier::get)
                 .whenComplete((result, failure) -> host.callbacks().execute(() -> {
-                    host.room().leave(1, 0);
+                    host.requestBudget().leave(1, 0);
                     if (failure == null) {
                         future.complete(result);
                     } else {

@@ -2,18 +2,18 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.Hosting;
+import dev.multipaxos.runtime.environment.Hosting;
 import dev.multipaxos.runtime.execution.ReplacedJar;
-import dev.multipaxos.runtime.loop.Ending;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.StampClock;
+import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.spi.DiskSpace;
-import dev.multipaxos.wire.Beat;
-import dev.multipaxos.wire.Beat.Claim;
-import dev.multipaxos.wire.Envelope;
+import dev.multipaxos.wire.catalog.HostHeartbeat;
+import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
+import dev.multipaxos.wire.peer.Envelope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * every group with new input, and then pushes the output of all groups together: one hand-off to the disk, one to the
  * state machines, and one network flush.
  */
-final class HostLoop implements Job, Hosting.Host {
+final class HostLoop implements Job, Hosting.Context {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostLoop.class);
 
@@ -47,19 +47,19 @@ final class HostLoop implements Job, Hosting.Host {
 
     private final HostParts parts;
     private final Peers peers;
-    private final Wheel wheel;
-    private final Groups groups;
-    private final CatalogDuties catalog;
-    private final Balance balance;
+    private final TickScheduler tickScheduler;
+    private final GroupReconciler groupReconciler;
+    private final CatalogDriver catalog;
+    private final LeaderBalancer leaderBalancer;
     private final Clients clients;
-    private final Waits waits = new Waits();
+    private final ConditionWaiters conditionWaiters = new ConditionWaiters();
     private final Meters forces;
     private final long tickNanos;
     private final long heartbeatNanos;
-    private final Queue<HostedGroup<?, ?, ?>> rung = new ConcurrentLinkedQueue<>();
+    private final Queue<HostedGroup<?, ?, ?>> scheduledGroups = new ConcurrentLinkedQueue<>();
     private final List<HostedGroup<?, ?, ?>> turning = new ArrayList<>();
     private final List<Runnable> afterPush = new ArrayList<>();
-    private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
+    private final AtomicReference<@Nullable StopReason> ending = new AtomicReference<>();
 
     private volatile long runningNanos;
     private long nowNanos;
@@ -67,13 +67,13 @@ final class HostLoop implements Job, Hosting.Host {
     private long beatNanos;
     private long balancedNanos;
     private long crowdedNanos; // The last time that a turn had at least CROWD groups.
-    private boolean isDiskWell = true;
+    private boolean isDiskHealthy = true;
     private long visitNanos; // The time between two visits of a group.
     private long wokenEpoch;
     private long diskBytes; // The bytes that all groups have queued for the disk.
     private long applyBytes;
-    private DiskSpace.Level room = DiskSpace.Level.PLENTY;
-    private boolean isRoomDisputed;
+    private DiskSpace.Level spaceLevel = DiskSpace.Level.PLENTY;
+    private boolean isSpaceLevelDisputed;
 
     HostLoop(HostParts parts) {
         this.parts = parts;
@@ -87,11 +87,11 @@ final class HostLoop implements Job, Hosting.Host {
         this.crowdedNanos = nowNanos - heartbeatNanos;
         this.forces = new Meters(parts.self(), parts.time());
         this.peers = new Peers(parts);
-        this.wheel = new Wheel(parts.time(), parts.timing());
-        this.groups = new Groups(this, parts);
-        this.catalog = new CatalogDuties(this, parts);
-        this.clients = new Clients(parts, groups);
-        this.balance = new Balance(parts, peers);
+        this.tickScheduler = new TickScheduler(parts.time(), parts.timing());
+        this.groupReconciler = new GroupReconciler(this, parts);
+        this.catalog = new CatalogDriver(this, parts);
+        this.clients = new Clients(parts, groupReconciler);
+        this.leaderBalancer = new LeaderBalancer(parts, peers);
     }
 
     @Override
@@ -109,9 +109,9 @@ final class HostLoop implements Job, Hosting.Host {
 
         try {
             readClock();
-            parts.mailbox().heed();
-            for (Mail<? super HostLoop> mail : parts.mailbox().drain()) {
-                mail.deliverTo(this);
+            parts.mailbox().clearPoke();
+            for (LoopEvent<? super HostLoop> loopEvent : parts.mailbox().drain()) {
+                loopEvent.deliverTo(this);
             }
             long due = (nowNanos - tickedNanos) / tickNanos;
             tickedNanos += due * tickNanos;
@@ -123,20 +123,20 @@ final class HostLoop implements Job, Hosting.Host {
             }
             push();
         } finally {
-            NodeLog.speakFor(null);
+            NodeLog.setLogContext(null);
         }
     }
 
     /** A long pause does not count towards session expiry, because the host could not receive requests during it. */
     private void readClock() {
         long now = parts.time().nanoTime();
-        long running = runningNanos + Math.min(now - nowNanos, TimeUnit.MILLISECONDS.toNanos(StampClock.NEAR_MILLIS));
+        long running = runningNanos + Math.min(now - nowNanos, TimeUnit.MILLISECONDS.toNanos(LogClock.NEAR_MILLIS));
         runningNanos = running;
         nowNanos = now;
     }
 
     private void turnGroups() {
-        for (HostedGroup<?, ?, ?> next = rung.poll(); next != null; next = rung.poll()) {
+        for (HostedGroup<?, ?, ?> next = scheduledGroups.poll(); next != null; next = scheduledGroups.poll()) {
             turning.add(next);
         }
         if (turning.size() >= CROWD) {
@@ -161,17 +161,17 @@ final class HostLoop implements Job, Hosting.Host {
         visitNanos = heartbeatNanos * peers.lagBeats();
         DiskSpace space = parts.journal().space();
         peers.beat(
-                balance.load(),
+                leaderBalancer.load(),
                 !space.isFull()
                         && writingNanos()
                                 < HANG_ELECTIONS
                                         * parts.timing().electionTimeout().toNanos());
-        isDiskWell = peers.isAble() && space.level() == DiskSpace.Level.PLENTY;
-        catalog.look();
-        if (space.level() != room || isRoomDisputed) {
-            room = space.level();
-            isRoomDisputed = false;
-            groups.all().forEach(HostedGroup::lookAtRoom);
+        isDiskHealthy = peers.isAble() && space.level() == DiskSpace.Level.PLENTY;
+        catalog.runChecks();
+        if (space.level() != spaceLevel || isSpaceLevelDisputed) {
+            spaceLevel = space.level();
+            isSpaceLevelDisputed = false;
+            groupReconciler.all().forEach(HostedGroup::refreshDiskSpace);
         }
     }
 
@@ -183,32 +183,32 @@ final class HostLoop implements Job, Hosting.Host {
         peers.pass((int) Math.min(due, parts.timing().heartbeatTicks()));
         if (wokenEpoch != peers.epoch()) {
             wokenEpoch = peers.epoch();
-            groups.all().forEach(HostedGroup::onHostsChanged);
+            groupReconciler.all().forEach(HostedGroup::onHostsChanged);
         }
-        wheel.turn(nowNanos, visitNanos);
+        tickScheduler.turn(nowNanos, visitNanos);
         if (nowNanos - balancedNanos >= SECOND_NANOS) {
             balancedNanos = nowNanos;
-            balance.look(groups.all(), nowNanos);
+            leaderBalancer.rebalance(groupReconciler.all(), nowNanos);
         }
-        waits.look(nowNanos);
+        conditionWaiters.poll(nowNanos);
     }
 
     private void push() {
         parts.transport().push();
         parts.writers().push();
-        parts.crews().push();
+        parts.workerPools().push();
         afterPush.forEach(Runnable::run);
         afterPush.clear();
     }
 
     // ---- events
 
-    void onBeat(int from, Beat beat) {
-        peers.onBeat(from, beat, this::onClaim);
+    void onBeat(int from, HostHeartbeat hostHeartbeat) {
+        peers.onBeat(from, hostHeartbeat, this::onClaim);
     }
 
     private void onClaim(Claim claim) {
-        HostedGroup<?, ?, ?> group = groups.get(claim.group());
+        HostedGroup<?, ?, ?> group = groupReconciler.get(claim.group());
         if (group != null) {
             group.onClaim(claim);
         }
@@ -216,8 +216,8 @@ final class HostLoop implements Job, Hosting.Host {
 
     /** Ignores frames from a host until the catalog's node has admitted one of its heartbeats. */
     void onFrame(int from, Envelope address, Bytes frame) {
-        HostedGroup<?, ?, ?> group = groups.get(address.group());
-        if (group != null && peers.get(from).said().life() != 0) {
+        HostedGroup<?, ?, ?> group = groupReconciler.get(address.group());
+        if (group != null && peers.get(from).lastStatus().life() != 0) {
             group.onFrame(from, address, frame);
         }
     }
@@ -226,7 +226,7 @@ final class HostLoop implements Job, Hosting.Host {
 
     /** Schedules a group for the loop's next turn. Any thread may call this. */
     void enqueue(HostedGroup<?, ?, ?> group) {
-        rung.add(group);
+        scheduledGroups.add(group);
     }
 
     /** Runs an action after the output produced so far has been pushed. */
@@ -242,13 +242,13 @@ final class HostLoop implements Job, Hosting.Host {
      * A group may have seen a disk shortage that began and ended between two heartbeats, and must be notified of its
      * end.
      */
-    void onRoomSeen(DiskSpace.Level seen) {
-        isRoomDisputed |= seen != room;
+    void onSpaceLevelSeen(DiskSpace.Level seen) {
+        isSpaceLevelDisputed |= seen != spaceLevel;
     }
 
     /** {@return whether the disk has enough free space and is not hung} */
-    boolean isDiskWell() {
-        return isDiskWell;
+    boolean isDiskHealthy() {
+        return isDiskHealthy;
     }
 
     void addBacklog(long forDisk, long forApply) {
@@ -258,7 +258,7 @@ final class HostLoop implements Job, Hosting.Host {
 
     /** {@return how many bytes of applied slots each group may keep in memory for lagging members} */
     long retainedBytesEach() {
-        return parts.limits().retainedBytes() / (wheel.awake() + 1);
+        return parts.limits().retainedBytes() / (tickScheduler.awake() + 1);
     }
 
     /** Slow or hung state machines do not throttle a group whose own state machine keeps up. */
@@ -295,15 +295,15 @@ final class HostLoop implements Job, Hosting.Host {
         return peers;
     }
 
-    Wheel wheel() {
-        return wheel;
+    TickScheduler tickScheduler() {
+        return tickScheduler;
     }
 
-    Groups groups() {
-        return groups;
+    GroupReconciler groupReconciler() {
+        return groupReconciler;
     }
 
-    CatalogDuties catalog() {
+    CatalogDriver catalog() {
         return catalog;
     }
 
@@ -311,8 +311,8 @@ final class HostLoop implements Job, Hosting.Host {
         return clients;
     }
 
-    Waits waits() {
-        return waits;
+    ConditionWaiters conditionWaiters() {
+        return conditionWaiters;
     }
 
     // ---- shutdown
@@ -322,7 +322,7 @@ final class HostLoop implements Job, Hosting.Host {
      * thread may call this.
      */
     void stop(@Nullable Throwable cause) {
-        if (ending.compareAndSet(null, new Ending(parts.self(), cause)) && cause != null) {
+        if (ending.compareAndSet(null, new StopReason(parts.self(), cause)) && cause != null) {
             if (cause instanceof PaxosException.StorageRefused) {
                 LOG.error(
                         "host {} stops: it was started with {}. {}",
@@ -338,29 +338,29 @@ final class HostLoop implements Job, Hosting.Host {
 
     /** {@return why the host stopped; null while it is running} Any thread may call this. */
     @Nullable
-    Ending ending() {
+    StopReason stopReason() {
         return ending.get();
     }
 
     @Override
     public void ended() {
-        Ending why = Objects.requireNonNull(ending.get(), "the loop ended without a stop reason");
+        StopReason why = Objects.requireNonNull(ending.get(), "the loop ended without a stop reason");
         Throwable cause = why.cause();
         try {
             parts.mailbox().close();
-            groups.all().forEach(group -> group.stop(cause));
+            groupReconciler.all().forEach(group -> group.stop(cause));
             catalog.stop(cause);
-            waits.failAll(why, nowNanos);
+            conditionWaiters.failAll(why, nowNanos);
             parts.transport().close();
         } catch (RuntimeException e) {
             LOG.error("host {}: the transport could not be closed", parts.self(), e);
         } finally {
             parts.writers().finish();
-            parts.crews().all().forEach(Crew::finish);
+            parts.workerPools().all().forEach(WorkerPool::finish);
         }
         parts.callbacks().execute(() -> {
             if (cause != null) {
-                parts.herald().tell(listener -> listener.stopped(cause));
+                parts.herald().dispatch(listener -> listener.stopped(cause));
             }
             parts.herald().finish();
             parts.callbacks().finish();

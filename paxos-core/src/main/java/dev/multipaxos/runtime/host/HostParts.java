@@ -2,18 +2,18 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.Limits;
 import dev.multipaxos.Timing;
-import dev.multipaxos.runtime.HostedNode;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.journal.JournalJob;
-import dev.multipaxos.runtime.loop.Handover;
+import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.wire.CatalogCommand;
-import dev.multipaxos.wire.CatalogCommand.Answer;
+import dev.multipaxos.runtime.node.HostedNode;
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 
 /**
  * The components shared within a host. {@code limits} are the configured limits, or the larger limits of the cluster
@@ -26,14 +26,14 @@ record HostParts(
         Mailbox<HostLoop> mailbox,
         HostTransport transport,
         SharedJournal journal,
-        Handover<JournalJob> writers,
+        BatchQueue<JournalJob> writers,
         StorageJob storage,
-        Crews crews,
+        WorkerPools workerPools,
         Catalog catalog,
         HostedNode<CatalogCommand, Answer> catalogNode,
-        Room room,
+        RequestBudget requestBudget,
         Callbacks callbacks,
-        HostHerald herald) {
+        HostListenerDispatcher herald) {
 
     int self() {
         return catalogNode.identity().node();

@@ -7,29 +7,29 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.runtime.HostedNode;
-import dev.multipaxos.runtime.NodeThreads;
-import dev.multipaxos.runtime.Wiring;
 import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.group.NodeThreads;
+import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.journal.JournalJob;
-import dev.multipaxos.runtime.loop.Ending;
-import dev.multipaxos.runtime.loop.Handover;
+import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.NodeThread;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.node.HostedNode;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.spi.EncryptionStatus;
-import dev.multipaxos.wire.CatalogCommand;
-import dev.multipaxos.wire.CatalogCommand.Answer;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.HostEntry;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.HostEntry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ public final class HostRuntime {
         this.loop = new HostLoop(parts);
         this.calls = new HostCalls(loop);
         this.threads = new NodeThreads(parts.self(), parts.settings().loader());
-        loop.groups().follow();
+        loop.groupReconciler().follow();
     }
 
     /**
@@ -117,14 +117,14 @@ public final class HostRuntime {
     private static HostParts assemble(
             HostSettings settings, TimeSource time, Mailbox<HostLoop> mailbox, HostTransport transport)
             throws IOException {
-        Handover<JournalJob> writers = new Handover<>();
+        BatchQueue<JournalJob> writers = new BatchQueue<>();
         Throttle throttle = new Throttle(settings.retention().transferBytesPerSecond(), time.nanoTime());
         SharedJournal journal =
-                new SharedJournal(settings.storage(), settings.limits().memoryBytes(), throttle, writers::ring);
+                new SharedJournal(settings.storage(), settings.limits().memoryBytes(), throttle, writers::wakeUp);
         Catalog catalog = new Catalog();
-        NodeSettings<CatalogCommand, Answer> told = HostedNode.complete(new NodeSettings<>(
+        NodeSettings<CatalogCommand, Answer> completed = HostedNode.complete(new NodeSettings<>(
                 settings.host(),
-                FoundingRecord.CATALOG,
+                BootstrapConfig.CATALOG,
                 settings.membership(),
                 settings.bind(),
                 journal.forCatalog(),
@@ -139,13 +139,13 @@ public final class HostRuntime {
                 new CatalogMachine(catalog),
                 CatalogMachine.COMMANDS,
                 CatalogMachine.ANSWERS,
-                settings.joining(),
+                settings.joinConfig(),
                 0));
-        if (told.node() > HostEntry.ID_MAX) {
-            throw new IOException("the next host id is " + told.node() + ", but the maximum is " + HostEntry.ID_MAX
+        if (completed.node() > HostEntry.ID_MAX) {
+            throw new IOException("the next host id is " + completed.node() + ", but the maximum is " + HostEntry.ID_MAX
                     + ": specify an id that was never used, with join(new Member(id, address), …)");
         }
-        HostedNode<CatalogCommand, Answer> node = HostedNode.open(told, new Wiring() {
+        HostedNode<CatalogCommand, Answer> node = HostedNode.open(completed, new Wiring() {
             @Override
             public TimeSource time() {
                 return time;
@@ -157,8 +157,8 @@ public final class HostRuntime {
                 return announced == null ? 0 : announced.storageId();
             }
         });
-        Limits limits = told.limits();
-        Crews crews = new Crews(settings.types().stream().anyMatch(GroupType::isStored));
+        Limits limits = completed.limits();
+        WorkerPools workerPools = new WorkerPools(settings.types().stream().anyMatch(GroupType::isStored));
         StorageJob storage = new StorageJob(
                 journal,
                 writers,
@@ -174,12 +174,12 @@ public final class HostRuntime {
                 journal,
                 writers,
                 storage,
-                crews,
+                workerPools,
                 catalog,
                 node,
-                new Room(limits.pendingCalls(), limits.pendingBytes()),
-                new Callbacks(crews.apply(), crews.smallSnapshots()),
-                new HostHerald(told.node(), settings.listener(), time));
+                new RequestBudget(limits.pendingCalls(), limits.pendingBytes()),
+                new Callbacks(workerPools.apply(), workerPools.smallSnapshots()),
+                new HostListenerDispatcher(completed.node(), settings.listener(), time));
     }
 
     private void run() {
@@ -188,7 +188,7 @@ public final class HostRuntime {
         List<Thread> all = new ArrayList<>();
         all.add(new NodeThread("paxos-" + parts.self() + "-loop", loop, loop::stop));
         all.add(new NodeThread("paxos-" + parts.self() + "-storage", parts.storage(), loop::stop));
-        all.addAll(parts.crews().threads(parts.self(), loop::stop));
+        all.addAll(parts.workerPools().threads(parts.self(), loop::stop));
         try {
             threads.run(all);
         } catch (RuntimeException | Error e) {
@@ -210,7 +210,7 @@ public final class HostRuntime {
 
     /** {@return the groups on this host, in no particular order} */
     public Collection<HostedGroup<?, ?, ?>> groups() {
-        return loop.groups().all();
+        return loop.groupReconciler().all();
     }
 
     /** {@return the catalog's node, which owns the host's identity, connections and disk} */
@@ -220,13 +220,13 @@ public final class HostRuntime {
 
     /** {@return the meters for the groups of a type that this host supports} */
     public Meters meters(GroupType<?, ?, ?> type) {
-        return Objects.requireNonNull(loop.groups().type(type.name()), "the caller has checked the type")
+        return Objects.requireNonNull(loop.groupReconciler().type(type.name()), "the caller has checked the type")
                 .meters();
     }
 
     public HostStatus status() {
         NodeStatus node = parts.catalogNode().calls().status();
-        Ending why = loop.ending();
+        StopReason why = loop.stopReason();
         List<GroupStatus> all = groups().stream().map(HostedGroup::status).toList();
         return new HostStatus(
                 parts.self(),
@@ -249,7 +249,7 @@ public final class HostRuntime {
                         .map(GroupStatus::name)
                         .sorted()
                         .toList(),
-                parts.room().count(),
+                parts.requestBudget().count(),
                 parts.journal().space(),
                 why == null,
                 why == null ? null : why.cause(),
@@ -304,7 +304,7 @@ public final class HostRuntime {
      */
     public @Nullable Throwable turn() {
         loop.turn();
-        Ending why = loop.ending();
+        StopReason why = loop.stopReason();
         return why == null ? null : why.cause();
     }
 
@@ -312,7 +312,7 @@ public final class HostRuntime {
         return parts.storage();
     }
 
-    public List<Crew> crews() {
-        return parts.crews().all();
+    public List<WorkerPool> crews() {
+        return parts.workerPools().all();
     }
 }

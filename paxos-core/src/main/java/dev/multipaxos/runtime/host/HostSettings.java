@@ -6,7 +6,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
-import dev.multipaxos.runtime.loop.Joining;
+import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import java.util.List;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The validated configuration of a host.
  * @param host the host's id; 0 if it joins with any free id
  * @param membership the initial hosts; empty if the host joins
- * @param joining how the host joins a running cluster; null if it starts as an initial host
+ * @param joinConfig how the host joins a running cluster; null if it starts as an initial host
  * @param bind the listen address
  * @param storage the durable storage
  * @param transport the network transport
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public record HostSettings(
         int host,
         Membership membership,
-        @Nullable Joining joining,
+        @Nullable JoinConfig joinConfig,
         String bind,
         DurableStorage storage,
         Transport transport,

@@ -5,13 +5,13 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.Beat;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.PeerCodec;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.HostHeartbeat;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,7 @@ final class HostTransport implements Transport {
 
     private final Transport transport;
     private final Mailbox<HostLoop> mailbox;
-    private boolean said; // Whether a frame was sent since the last push. Owned by the loop.
+    private boolean needsFlush; // Whether a frame was sent since the last push. Owned by the loop.
     private volatile boolean isStarted;
 
     HostTransport(Transport transport, Mailbox<HostLoop> mailbox) {
@@ -43,13 +43,13 @@ final class HostTransport implements Transport {
 
     @Override
     public boolean send(int host, Bytes head, Bytes body) {
-        said = true;
+        needsFlush = true;
         return transport.send(host, head, body);
     }
 
     @Override
     public boolean sendToClient(long connection, Bytes head, Bytes body) {
-        said = true;
+        needsFlush = true;
         return transport.sendToClient(connection, head, body);
     }
 
@@ -58,8 +58,8 @@ final class HostTransport implements Transport {
     public void flush() {}
 
     void push() {
-        if (said) {
-            said = false;
+        if (needsFlush) {
+            needsFlush = false;
             transport.flush();
         }
     }
@@ -126,8 +126,8 @@ final class HostTransport implements Transport {
         }
 
         @Override
-        public Verdict onHello(int dialled, String remote, Bytes hello) {
-            return catalog.onHello(dialled, remote, hello);
+        public Verdict onHello(int expectedPeer, String remote, Bytes hello) {
+            return catalog.onHello(expectedPeer, remote, hello);
         }
 
         @Override
@@ -153,13 +153,13 @@ final class HostTransport implements Transport {
         private boolean isRouted(Mailbox.Part part, int host, Bytes frame) {
             int bytes = frame.length() + FRAME_OVERHEAD_BYTES;
             try {
-                if (Beat.isIn(frame)) {
-                    Beat beat = Beat.decode(frame);
-                    mailbox.add(Mailbox.Part.LOG, loop -> loop.onBeat(host, beat), bytes);
+                if (HostHeartbeat.isIn(frame)) {
+                    HostHeartbeat hostHeartbeat = HostHeartbeat.decode(frame);
+                    mailbox.add(Mailbox.Part.LOG, loop -> loop.onBeat(host, hostHeartbeat), bytes);
                     return true;
                 }
                 Envelope address = PeerCodec.address(frame);
-                if (address.group() == FoundingRecord.CATALOG) {
+                if (address.group() == BootstrapConfig.CATALOG) {
                     return false;
                 }
                 mailbox.add(part, loop -> loop.onFrame(host, address, frame), bytes);

@@ -7,18 +7,18 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.HostedNode;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
+import dev.multipaxos.runtime.loop.GroupBudget;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.PartOfRoom;
+import dev.multipaxos.runtime.node.HostedNode;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.Beat.Claim;
-import dev.multipaxos.wire.CatalogCommand;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.GroupEntry;
-import dev.multipaxos.wire.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
+import dev.multipaxos.wire.peer.Envelope;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,7 +31,7 @@ import org.slf4j.event.Level;
  * @param <C> the command type
  * @param <R> the result type
  */
-public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Tenant, GroupStorage.Owner {
+public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements PooledGroup, GroupStorage.Owner {
 
     private static final Logger LOG = NodeLog.of(HostedGroup.class);
 
@@ -44,15 +44,15 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     /** The state machine of an open group, and the node that runs it. */
     public record Open<S, C, R>(S machine, HostedNode<C, R> node) {}
 
-    private record Running(HostedNode<?, ?> node, NodeWork work, Vigil vigil, GroupStorage storage) {}
+    private record Running(HostedNode<?, ?> node, NodeWork work, Quiescence quiescence, GroupStorage storage) {}
 
     private final HostLoop loop;
     private final HostParts host;
     private final HostedType<S, C, R> type;
     private final Placement own;
-    private final PartOfRoom room;
-    private final AtomicBoolean rung = new AtomicBoolean();
-    private final Wheel.Place place = new Wheel.Place(this);
+    private final GroupBudget room;
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+    private final TickScheduler.Place place = new TickScheduler.Place(this);
     private final GroupView view;
     private volatile GroupEntry entry;
     private volatile @Nullable Open<S, C, R> open;
@@ -72,8 +72,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         this.entry = entry;
         this.own = own;
         Limits limits = host.limits();
-        this.room = new PartOfRoom(
-                host.room(),
+        this.room = new GroupBudget(
+                host.requestBudget(),
                 entry.name(),
                 callsMax(limits),
                 Math.max(limits.frameBytes(), limits.pendingBytes() / SHARE));
@@ -116,14 +116,14 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     }
 
     @Override
-    public void ring() {
+    public void requestTurn() {
         if (enqueue()) {
             host.mailbox().poke();
         }
     }
 
     private boolean enqueue() {
-        boolean isNews = !rung.get() && rung.compareAndSet(false, true);
+        boolean isNews = !isScheduled.get() && isScheduled.compareAndSet(false, true);
         if (isNews) {
             loop.enqueue(this);
         }
@@ -136,10 +136,12 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     }
 
     @Override
-    public Crew snapshotCrew() {
+    public WorkerPool snapshotCrew() {
         Running now = running;
         boolean isLarge = now != null && now.storage().snapshots().fileBytes() > 0;
-        return isLarge ? host.crews().largeSnapshots() : host.crews().smallSnapshots();
+        return isLarge
+                ? host.workerPools().largeSnapshots()
+                : host.workerPools().smallSnapshots();
     }
 
     @Override
@@ -173,7 +175,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
 
     // ---- lifecycle
 
-    Wheel.Place place() {
+    TickScheduler.Place place() {
         return place;
     }
 
@@ -189,7 +191,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     void open() {
         GroupStorage storage = host.journal().part(own.number());
         storage.name(entry.name());
-        host.crews()
+        host.workerPools()
                 .apply()
                 .task(this, () -> {
                     if (!isStopped) {
@@ -200,7 +202,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
                         host.mailbox().add(ignored -> run(made, storage));
                     }
                 })
-                .say();
+                .scheduleAfterPush();
     }
 
     private void run(Open<S, C, R> made, GroupStorage storage) {
@@ -211,14 +213,18 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         running = new Running(
                 node,
                 new NodeWork(
-                        host, this, node, host.crews().apply(), host.crews().check()),
-                new Vigil(host, loop.peers(), node, entry),
+                        host,
+                        this,
+                        node,
+                        host.workerPools().apply(),
+                        host.workerPools().check()),
+                new Quiescence(host, loop.peers(), node, entry),
                 storage);
         view.opened(node.replica().chosenUpTo(), loop.nowNanos());
-        node.wakeBy(this::ring);
+        node.wakeBy(this::requestTurn);
         open = made;
-        lookAtRoom();
-        loop.wheel().hurry(place);
+        refreshDiskSpace();
+        loop.tickScheduler().hurry(place);
     }
 
     /** Handles a change to the group's catalog entry. */
@@ -226,8 +232,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         entry = now;
         Running run = running;
         if (run != null) {
-            run.vigil().follow(now);
-            loop.wheel().wake(place);
+            run.quiescence().follow(now);
+            loop.tickScheduler().wake(place);
         }
     }
 
@@ -244,7 +250,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         }
         failure = cause;
         stop(cause);
-        NodeLog.speakFor(this);
+        NodeLog.setLogContext(this);
         LOG.error(
                 "stopped on host {}; the other groups continue. Restarting the host retries the group. If"
                         + " the group works on a majority of its hosts without this one, move({}, {}) rebuilds the"
@@ -253,9 +259,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
                 own.host(),
                 own.host(),
                 cause);
-        NodeLog.speakFor(null);
+        NodeLog.setLogContext(null);
         String name = entry.name();
-        host.herald().tell(listener -> listener.groupStopped(name, cause));
+        host.herald().dispatch(listener -> listener.groupStopped(name, cause));
     }
 
     /** Stops the group and ends all pending calls. The group sends no messages afterwards. */
@@ -264,11 +270,11 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         isStopped = true;
         running = null;
         open = null;
-        loop.wheel().remove(place);
+        loop.tickScheduler().remove(place);
         if (run != null) {
             run.node().stop(cause);
             run.work().stop();
-            run.vigil().withdraw();
+            run.quiescence().withdraw();
             loop.clients().onStopped(this);
             run.storage().close();
             count(0, 0);
@@ -302,8 +308,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
 
     void onClaim(Claim claim) {
         Running run = running;
-        if (run != null && !run.vigil().agreesWith(claim)) {
-            loop.wheel().hurry(place);
+        if (run != null && !run.quiescence().agreesWith(claim)) {
+            loop.tickScheduler().hurry(place);
         }
     }
 
@@ -314,20 +320,20 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
             return;
         } else if (leader == 0
                 || (leader != own.host() && !loop.peers().get(leader).isInTouch())) {
-            loop.wheel().hurry(place);
+            loop.tickScheduler().hurry(place);
         } else {
-            loop.wheel().wake(place);
+            loop.tickScheduler().wake(place);
         }
     }
 
     /** Asks the storage thread to refresh the group's view of the free disk space. */
-    void lookAtRoom() {
+    void refreshDiskSpace() {
         Running run = running;
         if (run != null
                 && run.node().journal().writer().space().level()
                         != host.journal().space().level()) {
             watchesDisk = true;
-            host.writers().say(run.node().journal());
+            host.writers().add(run.node().journal());
         }
     }
 
@@ -337,19 +343,19 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         if (run != null) {
             // The target must have responded recently, which requires a heartbeat, and heartbeats are sent on ticks.
             run.node().handle(new Input.HandOver(to.member()));
-            loop.wheel().wake(place);
+            loop.tickScheduler().wake(place);
             visit();
         }
     }
 
     /** Processes all input that has arrived for the group. */
     void turn() {
-        rung.set(false); // Reset before draining, so that later input schedules another turn.
+        isScheduled.set(false); // Reset before draining, so that later input schedules another turn.
         Running run = running;
         if (run == null) {
             return;
         }
-        NodeLog.speakFor(this);
+        NodeLog.setLogContext(this);
         try {
             turn(run, run.node(), run.node().replica());
         } catch (RuntimeException | Error e) {
@@ -359,24 +365,24 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
 
     private void turn(Running run, HostedNode<?, ?> node, Replica replica) {
         long before = replica.top() + replica.chosenUpTo();
-        run.vigil().meet();
+        run.quiescence().meet();
         DiskSpace.Level room = node.journal().writer().space().level();
-        loop.onRoomSeen(room);
-        if (watchesDisk || !loop.isDiskWell() || entry.isMoving()) {
-            watchesDisk = !loop.isDiskWell() || room != DiskSpace.Level.PLENTY;
+        loop.onSpaceLevelSeen(room);
+        if (watchesDisk || !loop.isDiskHealthy() || entry.isMoving()) {
+            watchesDisk = !loop.isDiskHealthy() || room != DiskSpace.Level.PLENTY;
             node.visit(0);
-            loop.wheel().wake(place);
+            loop.tickScheduler().wake(place);
         } else {
             node.briefTurn(loop.isCrowded());
         }
         if (holdsTooMuch(replica)) {
-            loop.wheel().wake(place);
+            loop.tickScheduler().wake(place);
         }
         boolean isCalm = node.isCalm() && node.backlogBytes() < FEW_BYTES;
         afterTurn(run, isCalm);
         long now = loop.nowNanos();
         long calmNanos = isCalm ? Math.min(node.nanosToDeadline(now), run.work().dueInNanos(now)) : 0;
-        loop.wheel().turned(place, replica.top() + replica.chosenUpTo() > before, calmNanos);
+        loop.tickScheduler().turned(place, replica.top() + replica.chosenUpTo() > before, calmNanos);
     }
 
     private void count(long forDisk, long forApply) {
@@ -394,9 +400,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         HostedNode<?, ?> node = run.node();
         node.apply().wakeLoop(!isCalm);
         if (!isCalm && node.apply().executedUpTo() >= node.replica().slotOut()) {
-            ring(); // Apply may have finished before the wake-up was requested.
+            requestTurn(); // Apply may have finished before the wake-up was requested.
         }
-        run.vigil().claim(false);
+        run.quiescence().claim(false);
         run.work().afterTurn(loop.nowNanos());
         view.notice(node.replica(), loop.nowNanos());
         count(
@@ -416,7 +422,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         if (run == null) {
             return false;
         }
-        NodeLog.speakFor(this);
+        NodeLog.setLogContext(this);
         try {
             return visit(run, run.node(), run.node().replica());
         } catch (RuntimeException | Error e) {
@@ -426,32 +432,32 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     }
 
     private boolean visit(Running run, HostedNode<?, ?> node, Replica replica) {
-        run.vigil().meet();
+        run.quiescence().meet();
         if (replica.slotOut() <= replica.chosenUpTo()) {
             node.briefTurn(loop.isCrowded()); // This picks up the state machine's progress.
         }
         boolean isWanted = entry.isMoving() && replica.isLeader() && move(node, replica);
-        boolean rests = !isWanted && node.isIdle() && run.vigil().mayRest();
+        boolean rests = !isWanted && node.isIdle() && run.quiescence().mayRest();
         if (rests || holdsTooMuch(replica)) {
             node.handle(new Input.Shed());
         }
-        node.visit(!rests && run.vigil().advise() ? host.timing().heartbeatTicks() : 0);
+        node.visit(!rests && run.quiescence().advise() ? host.timing().heartbeatTicks() : 0);
         afterTurn(run, false);
         if (rests
                 && diskBytes + applyBytes == 0
                 && !replica.isExecutedInMemory()
                 && node.isIdle()
-                && run.vigil().mayRest()) {
-            run.vigil().claim(true);
+                && run.quiescence().mayRest()) {
+            run.quiescence().claim(true);
             node.shrink();
-            loop.wheel()
+            loop.tickScheduler()
                     .rest(
                             place,
                             Math.min(
                                     node.dueInNanos(loop.nowNanos()), run.work().dueInNanos(loop.nowNanos())));
         } else {
-            run.vigil().claim(rests);
-            loop.wheel().again(place);
+            run.quiescence().claim(rests);
+            loop.tickScheduler().again(place);
         }
         return !rests;
     }
@@ -459,13 +465,13 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     /** Performs the leader's part of a move, and returns whether that needs ticks. */
     private boolean move(HostedNode<?, ?> node, Replica replica) {
         int number = entry.newest().number();
-        if (Moves.isDone(entry, replica.register())
+        if (ReplicaMover.isDone(entry, replica.register())
                 && replica.register().isMember(own.member())
                 && reported != number) {
             reported = number;
             loop.catalog().report(new CatalogCommand.Moved(entry.id(), number));
         }
-        Input.Change change = Moves.next(host, loop.peers(), entry, replica);
+        Input.Change change = ReplicaMover.next(host, loop.peers(), entry, replica);
         node.handle(change == null ? new Input.Change(null) : change);
         return change != null;
     }

@@ -9,32 +9,32 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Quorums;
-import dev.multipaxos.runtime.HostedNode;
-import dev.multipaxos.runtime.Hosting;
-import dev.multipaxos.runtime.Wiring;
-import dev.multipaxos.runtime.copies.Program;
-import dev.multipaxos.runtime.execution.AgreedLevels;
+import dev.multipaxos.runtime.divergence.BuildFingerprint;
+import dev.multipaxos.runtime.environment.Hosting;
 import dev.multipaxos.runtime.execution.ChosenMembers;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotInput;
+import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
 import dev.multipaxos.runtime.loop.InterruptFlag;
-import dev.multipaxos.runtime.loop.Joining;
+import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeSettings;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.node.HostedNode;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.GroupEntry;
-import dev.multipaxos.wire.GroupEntry.Placement;
-import dev.multipaxos.wire.SnapshotCodec;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -56,7 +56,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     private static final int ALPHA = 32;
 
     /** The number of snapshots of this type that are verified by a test restore after each start of the host. */
-    private static final int PROOFS = 16;
+    private static final int VERIFIED_SNAPSHOTS = 16;
 
     /**
      * The minimum interval between comparisons of replica digests. A group's interval is up to twice as long, so that
@@ -64,7 +64,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
      */
     private static final long COMPARE_MILLIS = 60_000;
 
-    private static final NodeListener NOBODY = new NodeListener() {};
+    private static final NodeListener NO_LISTENER = new NodeListener() {};
     private static final Membership UNUSED = Membership.of(List.of());
 
     private final HostParts host;
@@ -73,10 +73,10 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     private final Limits limits;
     private final Retention retention;
     private final String cluster;
-    private final AtomicInteger proofsLeft = new AtomicInteger(PROOFS);
-    private final MadeMachines made = new MadeMachines();
+    private final AtomicInteger verificationsLeft = new AtomicInteger(VERIFIED_SNAPSHOTS);
+    private final GroupStateMachineReuseCheck made = new GroupStateMachineReuseCheck();
     private volatile boolean makesNewOnes;
-    private @Nullable Program program; // guarded by this
+    private @Nullable BuildFingerprint program; // guarded by this
 
     HostedType(HostParts host, GroupType<S, C, R> type) {
         this.host = host;
@@ -130,10 +130,15 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
 
     /** Replays the group's part of the journal and returns the group's node. */
     HostedNode<C, R> open(
-            GroupEntry entry, Placement own, S machine, GroupStorage storage, Room room, Hosting.Host shared)
+            GroupEntry entry,
+            Placement own,
+            S machine,
+            GroupStorage storage,
+            RequestBudget requestBudget,
+            Hosting.Context shared)
             throws StorageException {
-        Hosting hosting = new Hosting(room, host.callbacks(), meters, program(machine), shared);
-        Joining joining = new Joining("", FoundingRecordCodec.encode(founding(entry)), List.of(), List.of());
+        Hosting hosting = new Hosting(requestBudget, host.callbacks(), meters, program(machine), shared);
+        JoinConfig joinConfig = new JoinConfig("", BootstrapConfigCodec.encode(founding(entry)), List.of(), List.of());
         int id = entry.id();
         storage.keep(id);
         return HostedNode.open(
@@ -150,11 +155,11 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
                         host.settings().version(),
                         false,
                         false,
-                        NOBODY,
+                        NO_LISTENER,
                         machine,
                         type.commands(),
                         type.answers(),
-                        joining,
+                        joinConfig,
                         0),
                 new Wiring() {
                     @Override
@@ -174,9 +179,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
                 });
     }
 
-    private synchronized Program program(S machine) {
+    private synchronized BuildFingerprint program(S machine) {
         if (program == null) {
-            program = Program.of(machine.getClass(), host.settings().version());
+            program = BuildFingerprint.of(machine.getClass(), host.settings().version());
         }
         return program;
     }
@@ -185,10 +190,10 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
      * Derives the group's bootstrap configuration from the catalog alone, so that it is the same on every host. The
      * initial members have the catalog's cluster id in place of an address.
      */
-    private FoundingRecord founding(GroupEntry entry) {
-        FoundingRecord hosts = host.catalogNode().identity().founding();
+    private BootstrapConfig founding(GroupEntry entry) {
+        BootstrapConfig hosts = host.catalogNode().identity().founding();
         Quorums quorums = entry.quorums();
-        return new FoundingRecord(
+        return new BootstrapConfig(
                 entry.id(),
                 ALPHA,
                 hosts.valueBytesMax(),
@@ -197,7 +202,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
                 quorums.phase1(),
                 quorums.phase2(),
                 entry.founders().stream()
-                        .map(founder -> new FoundingRecord.Founder(founder, cluster))
+                        .map(founder -> new BootstrapConfig.Founder(founder, cluster))
                         .toList());
     }
 
@@ -208,7 +213,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
      * @throws StorageException if the snapshot cannot be restored
      */
     void prove(String name, SnapshotStore.Reader snapshot) throws StorageException {
-        if (type.isStored() || proofsLeft.get() <= 0) {
+        if (type.isStored() || verificationsLeft.get() <= 0) {
             return;
         }
         try {
@@ -218,7 +223,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
                     type.commands(),
                     type.answers(),
                     new Sessions(SessionRules.STANDARD),
-                    new AgreedLevels(self.node(), self.levels()),
+                    new ClusterFeatureLevels(self.node(), self.levels()),
                     new ChosenMembers(Configuration.majority(self.node())));
             SnapshotInput in = new SnapshotInput(snapshot);
             SnapshotPart.Header header = SnapshotCodec.readHeader(in);
@@ -227,9 +232,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             if (in.read() >= 0) {
                 throw new IOException("it did not read to the end of the stream");
             }
-            proofsLeft.decrementAndGet();
+            verificationsLeft.decrementAndGet();
         } catch (IOException | RuntimeException e) {
-            proofsLeft.set(Integer.MAX_VALUE); // From now on, verify every snapshot of this type.
+            verificationsLeft.set(Integer.MAX_VALUE); // From now on, verify every snapshot of this type.
             throw new StorageException(
                     StorageException.Code.DAMAGED,
                     "`restore` of " + type + " does not read what `writeTo` writes: "

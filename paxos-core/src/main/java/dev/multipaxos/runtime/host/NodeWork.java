@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.runtime.HostedNode;
+import dev.multipaxos.runtime.node.HostedNode;
 import dev.multipaxos.spi.StorageException;
 
 /** Schedules a node's jobs on the host's shared threads whenever they have work. */
@@ -12,46 +12,46 @@ final class NodeWork {
     private static final int TASKS_AT_ONCE = 16;
 
     private final HostParts host;
-    private final Tenant tenant;
+    private final PooledGroup pooledGroup;
     private final HostedNode<?, ?> node;
-    private final Crew.Task apply;
-    private final Crew.Task check;
-    private final Crew.Task catchUp;
-    private final Crew.Task transfer;
+    private final WorkerPool.Task apply;
+    private final WorkerPool.Task check;
+    private final WorkerPool.Task catchUp;
+    private final WorkerPool.Task transfer;
     private volatile boolean stopped;
     private volatile boolean isSnapshotQueued;
     private volatile long transferDueNanos = Long.MAX_VALUE;
     private volatile long executingSinceNanos; // 0 while the state machine is idle
 
-    NodeWork(HostParts host, Tenant tenant, HostedNode<?, ?> node, Crew applying, Crew checking) {
+    NodeWork(HostParts host, PooledGroup pooledGroup, HostedNode<?, ?> node, WorkerPool applying, WorkerPool checking) {
         this.host = host;
-        this.tenant = tenant;
+        this.pooledGroup = pooledGroup;
         this.node = node;
-        this.apply = applying.task(tenant, this::apply);
-        this.check = checking.task(tenant, node.check()::workOff);
-        this.catchUp = host.crews().catchUp().task(tenant, this::catchUp);
-        this.transfer = host.crews().transfer().task(tenant, this::transfer);
+        this.apply = applying.task(pooledGroup, this::apply);
+        this.check = checking.task(pooledGroup, node.check()::workOff);
+        this.catchUp = host.workerPools().catchUp().task(pooledGroup, this::catchUp);
+        this.transfer = host.workerPools().transfer().task(pooledGroup, this::transfer);
     }
 
     /** Schedules the work that a turn has produced. Only the loop may call this. */
     void afterTurn(long nowNanos) {
         if (node.journal().hasWork()) {
-            host.writers().say(node.journal());
+            host.writers().add(node.journal());
         }
         if (node.apply().hasTasks()) {
-            apply.say();
+            apply.scheduleAfterPush();
         }
         if (node.check().hasWork()) {
-            check.say();
+            check.scheduleAfterPush();
         }
         if (node.reader().hasWork()) {
-            catchUp.say();
+            catchUp.scheduleAfterPush();
         }
         // A rebuilding node may have a snapshot that it failed to read earlier.
         if (node.transfers().hasTasks()
                 || transferDueNanos <= nowNanos
                 || node.replica().isRebuilding()) {
-            transfer.say();
+            transfer.scheduleAfterPush();
         }
     }
 
@@ -72,7 +72,7 @@ final class NodeWork {
     /** Stops starting new work, and releases the resources held by transfers. Any thread may call this. */
     void stop() {
         stopped = true;
-        transfer.wish();
+        transfer.scheduleNow();
     }
 
     private void apply() {
@@ -82,7 +82,7 @@ final class NodeWork {
             while (!stopped && node.apply().hasWork()) {
                 node.apply().work(TASKS_AT_ONCE);
                 if (host.time().nanoTime() - begun >= SHARE_NANOS) {
-                    apply.wish();
+                    apply.scheduleNow();
                     break;
                 }
             }
@@ -95,7 +95,7 @@ final class NodeWork {
         if (!isSnapshotQueued && node.snapshotJob().hasWork()) {
 
             isSnapshotQueued = true;
-            tenant.snapshotCrew().task(tenant, this::writeSnapshot).wish();
+            pooledGroup.snapshotCrew().task(pooledGroup, this::writeSnapshot).scheduleNow();
         }
     }
 
@@ -106,10 +106,10 @@ final class NodeWork {
 
     private void catchUp() throws StorageException {
         if (node.reader().serveNext()) {
-            catchUp.wish();
+            catchUp.scheduleNow();
         }
         if (node.transfers().hasTasks()) {
-            transfer.wish();
+            transfer.scheduleNow();
         }
     }
 
@@ -123,7 +123,7 @@ final class NodeWork {
         boolean isSooner = due < transferDueNanos;
         transferDueNanos = due;
         if (isSooner) {
-            tenant.ring();
+            pooledGroup.requestTurn();
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.wire.Beat;
-import dev.multipaxos.wire.Beat.Claim;
+import dev.multipaxos.wire.catalog.HostHeartbeat;
+import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 final class Peer {
 
     private final int id;
-    private final OwnClaims told = new OwnClaims();
+    private final LeaderAnnouncements outgoingClaims = new LeaderAnnouncements();
     private final Map<Integer, Claim> claims = new HashMap<>(); // The peer's claims, by group.
-    private Beat.Sender said = new Beat.Sender(0, 0, 0, 0, List.of(), 0, false);
+    private HostHeartbeat.Sender lastStatus = new HostHeartbeat.Sender(0, 0, 0, 0, List.of(), 0, false);
     private long claimsUpTo;
     private boolean lacksClaims;
-    private int patience; // The ticks until the peer times out.
-    private boolean hearsThis;
+    private int ticksUntilTimeout; // The ticks until the peer times out.
+    private boolean acknowledgesThisHost;
     private long echoed; // The number of the last heartbeat that the peer acknowledged.
     private boolean isConnected;
     private long steadyTicks;
@@ -34,23 +34,23 @@ final class Peer {
         return id;
     }
 
-    OwnClaims told() {
-        return told;
+    LeaderAnnouncements outgoingClaims() {
+        return outgoingClaims;
     }
 
     /** {@return the peer's last reported state, whose boot count is 0 if no heartbeat has arrived yet} */
-    Beat.Sender said() {
-        return said;
+    HostHeartbeat.Sender lastStatus() {
+        return lastStatus;
     }
 
     /** {@return whether heartbeats currently arrive in both directions} */
     boolean isInTouch() {
-        return isConnected && patience > 0 && hearsThis;
+        return isConnected && ticksUntilTimeout > 0 && acknowledgesThisHost;
     }
 
     /** {@return whether the peer has timed out although it is still connected} */
     boolean isSilent() {
-        return isConnected && patience == 0 && hearsThis;
+        return isConnected && ticksUntilTimeout == 0 && acknowledgesThisHost;
     }
 
     boolean isConnected() {
@@ -59,7 +59,7 @@ final class Peer {
 
     void connected(boolean now) {
         isConnected = now;
-        hearsThis &= now;
+        acknowledgesThisHost &= now;
     }
 
     /** {@return for how many ticks the peer has been reachable} */
@@ -81,12 +81,13 @@ final class Peer {
         return claims.get(group);
     }
 
-    Beat.Heard heard() {
-        return new Beat.Heard(patience > 0 ? said.life() : 0, said.number(), claimsUpTo, lacksClaims);
+    HostHeartbeat.Heard heard() {
+        return new HostHeartbeat.Heard(
+                ticksUntilTimeout > 0 ? lastStatus.life() : 0, lastStatus.number(), claimsUpTo, lacksClaims);
     }
 
     void pass(int ticks) {
-        patience = Math.max(0, patience - ticks);
+        ticksUntilTimeout = Math.max(0, ticksUntilTimeout - ticks);
         steadyTicks = isInTouch() ? steadyTicks + ticks : 0;
     }
 
@@ -96,16 +97,16 @@ final class Peer {
      * @param patienceTicks the ticks until the peer times out
      * @param changed receives each new claim
      */
-    void onBeat(Beat beat, long ownLife, int patienceTicks, Consumer<Claim> changed) {
-        Beat.Sender sender = beat.sender();
-        if (sender.life() < said.life()) {
+    void onBeat(HostHeartbeat hostHeartbeat, long ownLife, int patienceTicks, Consumer<Claim> changed) {
+        HostHeartbeat.Sender sender = hostHeartbeat.sender();
+        if (sender.life() < lastStatus.life()) {
             return;
-        } else if (sender.life() > said.life()) {
+        } else if (sender.life() > lastStatus.life()) {
             claims.clear();
             claimsUpTo = 0;
             steadyTicks = 0;
         }
-        Beat.Claims more = beat.claims();
+        HostHeartbeat.Claims more = hostHeartbeat.claims();
         if (more.from() <= claimsUpTo && more.to() > claimsUpTo) {
             claimsUpTo = more.to();
             for (Claim claim : more.all()) {
@@ -113,14 +114,14 @@ final class Peer {
                 changed.accept(claim);
             }
         }
-        if (sender.life() > said.life() || sender.number() >= said.number()) {
-            said = sender;
-            patience = patienceTicks;
+        if (sender.life() > lastStatus.life() || sender.number() >= lastStatus.number()) {
+            lastStatus = sender;
+            ticksUntilTimeout = patienceTicks;
             lacksClaims = more.to() > claimsUpTo;
-            hearsThis = beat.heard().life() == ownLife;
-            if (hearsThis) {
-                echoed = beat.heard().number();
-                told.onHeard(beat.heard());
+            acknowledgesThisHost = hostHeartbeat.heard().life() == ownLife;
+            if (acknowledgesThisHost) {
+                echoed = hostHeartbeat.heard().number();
+                outgoingClaims.onHeard(hostHeartbeat.heard());
             }
         }
     }

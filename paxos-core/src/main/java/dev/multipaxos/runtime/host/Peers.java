@@ -2,9 +2,9 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.peer.NodeIdentity;
-import dev.multipaxos.wire.Beat;
-import dev.multipaxos.wire.Beat.Claim;
-import dev.multipaxos.wire.Envelope;
+import dev.multipaxos.wire.catalog.HostHeartbeat;
+import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
+import dev.multipaxos.wire.peer.Envelope;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -35,7 +35,7 @@ final class Peers {
     private volatile List<Integer> inTouch = List.of();
     private long number;
     private long epoch;
-    private int unrest; // Rises when a host that timed out turns out to have been merely slow.
+    private int timeoutGrowth; // Rises when a host that timed out turns out to have been merely slow.
     private boolean wasAble = true;
 
     Peers(HostParts host) {
@@ -72,20 +72,21 @@ final class Peers {
         notice(get(id));
     }
 
-    void onBeat(int from, Beat beat, Consumer<Claim> changed) {
-        Beat.Sender sender = beat.sender();
+    void onBeat(int from, HostHeartbeat hostHeartbeat, Consumer<Claim> changed) {
+        HostHeartbeat.Sender sender = hostHeartbeat.sender();
         Envelope envelope = new Envelope(
                 self.cluster(), self.group(), from, self.node(), sender.storageId(), sender.life(), sender.position());
         if (!host.catalogNode().admits(envelope)) {
             return;
         }
         Peer peer = get(from);
-        Beat.Sender before = peer.said();
+        HostHeartbeat.Sender before = peer.lastStatus();
         if (peer.isSilent() && sender.life() == before.life()) {
-            unrest = Math.min(unrest + REMEMBERED * electionTicks, (GROWTH_MAX - 1) * REMEMBERED * electionTicks);
+            timeoutGrowth =
+                    Math.min(timeoutGrowth + REMEMBERED * electionTicks, (GROWTH_MAX - 1) * REMEMBERED * electionTicks);
         }
-        peer.onBeat(beat, self.bootCount(), electionTicks + unrest / REMEMBERED, changed);
-        Beat.Sender now = peer.said();
+        peer.onBeat(hostHeartbeat, self.bootCount(), electionTicks + timeoutGrowth / REMEMBERED, changed);
+        HostHeartbeat.Sender now = peer.lastStatus();
         if (now.life() != before.life()
                 || now.able() != before.able()
                 || !now.inTouch().equals(before.inTouch())) {
@@ -95,7 +96,7 @@ final class Peers {
     }
 
     void pass(int ticks) {
-        unrest = Math.max(0, unrest - ticks);
+        timeoutGrowth = Math.max(0, timeoutGrowth - ticks);
         for (Peer peer : all.values()) {
             peer.pass(ticks);
             notice(peer);
@@ -123,19 +124,23 @@ final class Peers {
         }
         Register members = host.catalogNode().replica().register();
         all.values().removeIf(peer -> members.isRemoved(peer.id()) && !peer.isConnected());
-        Beat.Sender sender = new Beat.Sender(
+        HostHeartbeat.Sender sender = new HostHeartbeat.Sender(
                 self.storageId(), self.bootCount(), host.journal().position(), ++number, inTouch, load, isAble);
         for (Peer peer : all.values()) {
             for (int i = 0;
                     peer.isConnected()
                             && i < BEATS_AT_ONCE_MAX
-                            && (i == 0 || peer.told().hasUnsent());
+                            && (i == 0 || peer.outgoingClaims().hasUnsent());
                     i++) {
                 host.transport()
                         .send(
                                 peer.id(),
-                                Beat.HEAD,
-                                new Beat(sender, peer.heard(), peer.told().next()).body());
+                                HostHeartbeat.HEAD,
+                                new HostHeartbeat(
+                                                sender,
+                                                peer.heard(),
+                                                peer.outgoingClaims().next())
+                                        .body());
             }
         }
     }

@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.journal;
 
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Input;
-import dev.multipaxos.wire.RuntimeRecord;
+import dev.multipaxos.wire.stored.RuntimeRecord;
 
 /** Journal events, handled on the event loop's thread. */
 public interface JournalEvents {

@@ -3,15 +3,15 @@ package dev.multipaxos.runtime.journal;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.Handover;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.RecordCodec;
-import dev.multipaxos.wire.RuntimeRecord;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.RuntimeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * batch. They normally run on a dedicated thread, so that the loop continues during an fsync. If the loop has no other
  * work and the disk has been fast, they run on the loop, which saves two thread handoffs ({@code docs/decisions/0028}).
  *
- * <p>The thread that writes the journal must hold {@code pen}. When the loop writes, the records are durable and the
+ * <p>The thread that writes the journal must hold {@code writeLock}. When the loop writes, the records are durable and the
  * driver has been notified by the time {@link #sync(long)} returns. A failure ends the journal thread and so stops the
  * node; no further record becomes durable.
  */
@@ -41,7 +41,7 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /** The callbacks to the event loop. */
-    public interface Host {
+    public interface Context {
 
         /** {@return whether no work is in flight apart from that of the current turn} */
         boolean isCalm();
@@ -71,10 +71,10 @@ public final class JournalJob implements Job, Driver.Journal {
      * The interval at which the journal thread checks for writes. If there were none, it notifies the storage that it
      * is idle.
      */
-    private static final long LOOK_MILLIS = 50;
+    private static final long POLL_MILLIS = 50;
 
     /** The number of idle intervals between the storage's checks for free space. */
-    private static final int LOOKS = 20;
+    private static final int POLLS_PER_SPACE_CHECK = 20;
 
     /**
      * The maximum backlog that the loop writes itself, unless it always writes. Copying and syncing more takes too
@@ -87,21 +87,21 @@ public final class JournalJob implements Job, Driver.Journal {
     private final JournalWriter writer;
     private final Runnable wake;
     private final OnLoop onLoop;
-    private final Host host;
-    private final DiskPace pace;
+    private final Context context;
+    private final SyncLatency pace;
     private final Meters meters;
-    private final Task want;
+    private final Task syncRequest;
     private final AtomicLong backlogBytes = new AtomicLong();
-    private final Handover<Task> tasks = new Handover<>();
+    private final BatchQueue<Task> tasks = new BatchQueue<>();
 
-    private boolean lengthy; // a queued task may take longer than appending records; owned by the loop
+    private boolean hasSlowTask; // a queued task may take longer than appending records; owned by the loop
 
-    private final ReentrantLock pen = new ReentrantLock();
+    private final ReentrantLock writeLock = new ReentrantLock();
     // The following fields are guarded by the write lock.
     private final List<Task> taken = new ArrayList<>();
     private boolean idle = true; // there was no write since the storage was last notified that it is idle
     private boolean quiet = true; // the loop has not written since the journal thread's last check
-    private int looks; // the number of checks since the storage was last notified that it is idle
+    private int idlePolls; // the number of checks since the storage was last notified that it is idle
     private boolean broken; // the journal thread has failed and left its write incomplete
 
     private volatile long writingSinceNanos; // 0 if no write is in progress
@@ -115,18 +115,19 @@ public final class JournalJob implements Job, Driver.Journal {
      * Creates the job.
      * @param wake wakes the loop when the journal thread has made more records durable
      * @param onLoop when the loop writes the journal itself
-     * @param host the callbacks to the loop
+     * @param context the callbacks to the loop
      * @param pace tracks the disk's fsync latency
      * @param meters record the duration of each fsync
      */
-    public JournalJob(JournalWriter writer, Runnable wake, OnLoop onLoop, Host host, DiskPace pace, Meters meters) {
+    public JournalJob(
+            JournalWriter writer, Runnable wake, OnLoop onLoop, Context context, SyncLatency pace, Meters meters) {
         this.writer = writer;
         this.wake = wake;
         this.onLoop = onLoop;
-        this.host = host;
+        this.context = context;
         this.pace = pace;
         this.meters = meters;
-        this.want = writer::want;
+        this.syncRequest = writer::requestSync;
     }
 
     /** {@return the writer, which publishes how much of the journal is durable} Any thread may call this. */
@@ -140,7 +141,7 @@ public final class JournalJob implements Job, Driver.Journal {
     public void append(Record record, Ballot promised) {
         int bytes = RecordCodec.body(record).length() + RECORD_OVERHEAD_BYTES;
         backlogBytes.addAndGet(bytes);
-        tasks.say(() -> {
+        tasks.add(() -> {
             writer.append(record, promised);
             pace.write(bytes);
             backlogBytes.addAndGet(-bytes);
@@ -149,11 +150,11 @@ public final class JournalJob implements Job, Driver.Journal {
 
     @Override
     public void sync(long ticket) {
-        tasks.say(want);
-        if (mayWriteOnLoop() && (onLoop == OnLoop.ALWAYS || host.isCalm())) {
-            host.handOver();
+        tasks.add(syncRequest);
+        if (mayWriteOnLoop() && (onLoop == OnLoop.ALWAYS || context.isCalm())) {
+            context.handOver();
             if (writeOnLoop()) {
-                host.durable(writer.durable());
+                context.durable(writer.durable());
                 return;
             }
         }
@@ -165,13 +166,13 @@ public final class JournalJob implements Job, Driver.Journal {
      * durable, which may take a while because no sync is requested.
      */
     public void note(RuntimeRecord record, Ballot promised) {
-        sayLengthy(() -> writer.note(record, promised));
+        addSlowTask(() -> writer.note(record, promised));
     }
 
     /** Appends a runtime record like {@link #note}, and requests a sync. */
     public void noteNow(RuntimeRecord record, Ballot promised) {
         note(record, promised);
-        tasks.say(want);
+        tasks.add(syncRequest);
         handOver();
     }
 
@@ -182,17 +183,17 @@ public final class JournalJob implements Job, Driver.Journal {
      *     members
      */
     public void trim(long upTo, long keepBytes, long below) {
-        sayLengthy(() -> writer.trim(upTo, keepBytes, below));
+        addSlowTask(() -> writer.trim(upTo, keepBytes, below));
     }
 
     /** Continues the journal under the current key, as {@link DurableStorage#rollJournal} does. */
     public void roll() {
-        sayLengthy(writer::roll);
+        addSlowTask(writer::roll);
     }
 
     /** Records the feature levels that are required to open the storage, like {@link DurableStorage#require}. */
-    public void require(Levels levels) {
-        sayLengthy(() -> writer.require(levels));
+    public void require(FeatureLevels levels) {
+        addSlowTask(() -> writer.require(levels));
     }
 
     /**
@@ -200,27 +201,27 @@ public final class JournalJob implements Job, Driver.Journal {
      * JournalEvents#onRefusalKept} is reported afterwards. A storage that cannot record this is simply refused again.
      */
     public void refuse(StorageRefused refused) {
-        sayLengthy(() -> writer.refuse(refused));
+        addSlowTask(() -> writer.refuse(refused));
         handOver();
     }
 
-    private void sayLengthy(Task task) {
-        tasks.say(task);
-        lengthy = true;
+    private void addSlowTask(Task task) {
+        tasks.add(task);
+        hasSlowTask = true;
     }
 
     /**
      * Submits the queued tasks. They are either written before this method returns, or passed to the journal thread.
      */
     public void handOver() {
-        if (!tasks.isSilent() && !(mayWriteOnLoop() && writeOnLoop())) {
+        if (!tasks.hasNoUnpublished() && !(mayWriteOnLoop() && writeOnLoop())) {
             push();
         }
     }
 
     private void push() {
         tasks.push();
-        lengthy = false;
+        hasSlowTask = false;
     }
 
     /** {@return the bytes that wait to be written} Any thread may call this. */
@@ -244,27 +245,27 @@ public final class JournalJob implements Job, Driver.Journal {
     private boolean mayWriteOnLoop() {
         return switch (onLoop) {
             case NEVER -> false;
-            case WHEN_CALM -> !lengthy && backlogBytes.get() <= CALM_BYTES_MAX && tasks.isEmpty();
+            case WHEN_CALM -> !hasSlowTask && backlogBytes.get() <= CALM_BYTES_MAX && tasks.isEmpty();
             case ALWAYS -> true;
         };
     }
 
     /** Writes the queued tasks on the loop. Returns false if the journal thread is writing or the disk is slow. */
     private boolean writeOnLoop() {
-        if (!pen.tryLock()) {
+        if (!writeLock.tryLock()) {
             if (onLoop != OnLoop.ALWAYS) {
                 return false;
             }
             setLoopHeld(true);
-            takePen();
+            acquireWriteLock();
         }
         try {
             if (onLoop == OnLoop.WHEN_CALM && !pace.isQuick()) {
                 return false;
             }
             Thread.interrupted(); // a callback may have left the interrupt flag set, which would close the file
-            tasks.takeBack(taken);
-            lengthy = false;
+            tasks.takeUnpublished(taken);
+            hasSlowTask = false;
             if (failure != null || broken) {
                 taken.clear();
                 return true;
@@ -278,7 +279,7 @@ public final class JournalJob implements Job, Driver.Journal {
             tasks.finish(); // wakes the journal thread, which throws the failure
         } finally {
             setLoopHeld(false);
-            pen.unlock();
+            writeLock.unlock();
         }
         return true;
     }
@@ -293,22 +294,22 @@ public final class JournalJob implements Job, Driver.Journal {
 
     @Override
     public boolean step() throws StorageException {
-        boolean more = tasks.await(LOOK_MILLIS);
-        takePen();
+        boolean more = tasks.await(POLL_MILLIS);
+        acquireWriteLock();
         try {
             if (hasWork()) {
                 write();
                 sync();
             } else if (more) {
-                look();
+                checkIdle();
             } else {
-                tell(writer.syncAll());
+                wakeLoopIf(writer.syncAll());
             }
         } catch (StorageException | RuntimeException | Error e) {
             broken = true; // the loop may run a little longer, and must not write
             throw e;
         } finally {
-            pen.unlock();
+            writeLock.unlock();
         }
         return more;
     }
@@ -316,26 +317,26 @@ public final class JournalJob implements Job, Driver.Journal {
     /**
      * Acquires the write lock. While the loop is blocked on the disk, only the thread that waits here can expire calls.
      */
-    private void takePen() {
+    private void acquireWriteLock() {
         boolean has = false;
         while (!has) {
             try {
-                has = pen.tryLock(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                has = writeLock.tryLock(POLL_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 // Interrupts are not used to stop this thread.
             }
             synchronized (held) {
                 if (isLoopHeld) {
-                    host.expireCalls();
+                    context.expireCalls();
                 }
             }
         }
     }
 
-    private void look() throws StorageException {
+    private void checkIdle() throws StorageException {
         if (!quiet) {
             quiet = true;
-        } else if (!idle || ++looks >= LOOKS) {
+        } else if (!idle || ++idlePolls >= POLLS_PER_SPACE_CHECK) {
             idle();
         }
     }
@@ -357,20 +358,20 @@ public final class JournalJob implements Job, Driver.Journal {
 
     /** Makes the appended records durable if a sync was requested, and wakes the loop. */
     public void sync() throws StorageException {
-        tell(force());
+        wakeLoopIf(force());
     }
 
     /** Syncs all records and notifies the storage that it is idle. Called repeatedly while there are no writes. */
     public void idle() throws StorageException {
         writingSinceNanos = pace.now() | 1;
-        tell(writer.syncAll());
+        wakeLoopIf(writer.syncAll());
         writer.idle();
         writingSinceNanos = 0;
         idle = true;
-        looks = 0;
+        idlePolls = 0;
     }
 
-    private void tell(boolean moreIsDurable) {
+    private void wakeLoopIf(boolean moreIsDurable) {
         if (moreIsDurable) {
             wake.run();
         }

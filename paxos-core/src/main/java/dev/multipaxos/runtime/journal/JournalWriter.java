@@ -4,15 +4,15 @@ import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.Requirement;
-import dev.multipaxos.wire.RuntimeRecord;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.RuntimeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +39,7 @@ public final class JournalWriter {
     }
 
     /** Reports that a runtime record is durable. */
-    record Noted(RuntimeRecord record) implements Mail<JournalEvents> {
+    record Noted(RuntimeRecord record) implements LoopEvent<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {
             loop.onNoted(record);
@@ -47,7 +47,7 @@ public final class JournalWriter {
     }
 
     /** Reports that the storage has durably recorded its refusal. */
-    record RefusalKept(StorageRefused refused) implements Mail<JournalEvents> {
+    record RefusalKept(StorageRefused refused) implements LoopEvent<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {
             loop.onRefusalKept(refused);
@@ -57,7 +57,7 @@ public final class JournalWriter {
     private final DurableStorage storage;
     private final int group;
     private final RecordAppender records;
-    private final Standing standing;
+    private final JournalMetadata journalMetadata;
     private final Mailbox<? extends JournalEvents> mailbox;
 
     private volatile long durable;
@@ -66,7 +66,7 @@ public final class JournalWriter {
     private volatile long vouchedUpTo;
 
     private long appended; // the number of protocol records; tickets count only these
-    private boolean wanted; // a sync was requested
+    private boolean syncRequested; // a sync was requested
     private boolean unsynced;
     private final List<RuntimeRecord> notes = new ArrayList<>(); // appended, not durable yet
     private @Nullable Trim trim; // pending until the records that were appended again for it are durable
@@ -76,15 +76,18 @@ public final class JournalWriter {
 
     /**
      * Creates a writer that appends after the replayed records.
-     * @param standing the journal state that belongs to no slot
+     * @param journalMetadata the journal state that belongs to no slot
      * @param mailbox is notified when a runtime record is durable, and when the disk space level changes
      */
     public JournalWriter(
-            DurableStorage storage, int group, Standing standing, Mailbox<? extends JournalEvents> mailbox) {
+            DurableStorage storage,
+            int group,
+            JournalMetadata journalMetadata,
+            Mailbox<? extends JournalEvents> mailbox) {
         this.storage = storage;
         this.group = group;
         this.records = new RecordAppender(storage, group);
-        this.standing = standing;
+        this.journalMetadata = journalMetadata;
         this.mailbox = mailbox;
         this.position = storage.durablePosition();
         this.space = storage.space();
@@ -112,7 +115,7 @@ public final class JournalWriter {
      * {@return the slot of the last installed snapshot in the journal} Call this before the first record is written.
      */
     public long installedAtStart() {
-        return standing.installed();
+        return journalMetadata.installed();
     }
 
     /**
@@ -124,8 +127,8 @@ public final class JournalWriter {
     }
 
     private long vouched() {
-        Record.ChosenUpTo mark = standing.mark();
-        return Math.max(standing.installed(), mark == null ? 0 : mark.slot());
+        Record.ChosenUpTo mark = journalMetadata.mark();
+        return Math.max(journalMetadata.installed(), mark == null ? 0 : mark.slot());
     }
 
     // ---- called by the job that drives the writer
@@ -133,7 +136,7 @@ public final class JournalWriter {
     /** Appends a protocol record. */
     void append(Record record, Ballot promised) throws StorageException {
         records.append(record, promised);
-        standing.note(record);
+        journalMetadata.note(record);
         appended++;
         unsynced = true;
     }
@@ -141,13 +144,13 @@ public final class JournalWriter {
     /** Appends a runtime record, and sends {@link Noted} when it is durable. */
     void note(RuntimeRecord record, Ballot promised) throws StorageException {
         records.append(record, promised);
-        standing.note(record);
+        journalMetadata.note(record);
         notes.add(record);
         unsynced = true;
     }
 
     /** Records the feature levels that are required to open the storage. A recorded refusal is preserved. */
-    void require(Levels levels) throws StorageException {
+    void require(FeatureLevels levels) throws StorageException {
         Requirement kept = kept();
         keep(new Requirement(levels, kept.refusal(), kept.differs()));
     }
@@ -183,17 +186,17 @@ public final class JournalWriter {
     void trim(long upTo, long keepBytes, long below) throws StorageException {
         if (trim == null) {
             restatedFrom = storage.durablePosition();
-            restate(standing.promise());
-            restate(standing.snapshot());
-            restate(standing.mark());
-            for (RuntimeRecord record : standing.notes()) {
-                records.append(record, standing.promised());
+            restate(journalMetadata.promise());
+            restate(journalMetadata.snapshot());
+            restate(journalMetadata.mark());
+            for (RuntimeRecord record : journalMetadata.notes()) {
+                records.append(record, journalMetadata.promised());
                 unsynced = true;
             }
         }
         Trim wantedTrim = new Trim(upTo, keepBytes, below);
         trim = trim == null ? wantedTrim : trim.and(wantedTrim);
-        wanted = true;
+        syncRequested = true;
     }
 
     /** Continues the journal under the current key, and lets later trims remove all segments that use other keys. */
@@ -204,14 +207,14 @@ public final class JournalWriter {
     /** Appends a record that is not counted in tickets. */
     private void restate(@Nullable Record record) throws StorageException {
         if (record != null) {
-            records.append(record, standing.promised());
+            records.append(record, journalMetadata.promised());
             unsynced = true;
         }
     }
 
     /** Requests a sync of the appended records. */
-    void want() {
-        wanted = true;
+    void requestSync() {
+        syncRequested = true;
     }
 
     /**
@@ -219,10 +222,10 @@ public final class JournalWriter {
      * @return whether a sync was requested
      */
     boolean sync() throws StorageException {
-        if (!wanted) {
+        if (!syncRequested) {
             return false;
         }
-        wanted = false;
+        syncRequested = false;
         if (unsynced) {
             storage.sync();
             unsynced = false;
@@ -230,7 +233,7 @@ public final class JournalWriter {
         position = storage.durablePosition();
         vouchedUpTo = vouched();
         durable = appended;
-        look();
+        pollSpace();
         if (trim != null) {
             long keepBytes = Math.max(0, Math.min(trim.keepBytes(), position - Math.max(trim.below(), oldKeysEnd)));
             storage.trim(group, trim.upTo(), restatedFrom, keepBytes);
@@ -243,7 +246,7 @@ public final class JournalWriter {
 
     /** Syncs like {@link #sync}, even if no sync was requested. */
     boolean syncAll() throws StorageException {
-        wanted = unsynced;
+        syncRequested = unsynced;
         return sync();
     }
 
@@ -252,10 +255,10 @@ public final class JournalWriter {
      */
     void idle() throws StorageException {
         storage.idle();
-        look();
+        pollSpace();
     }
 
-    private void look() {
+    private void pollSpace() {
         DiskSpace found = storage.space();
         boolean another = found.level() != space.level();
         space = found;

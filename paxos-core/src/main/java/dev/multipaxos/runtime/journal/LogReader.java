@@ -6,12 +6,12 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.RecordCodec;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.RecordCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ public final class LogReader implements Job {
             @Nullable Consumer<List<Value>> copy) {}
 
     /** The result of a read. */
-    private record Found(Input.LogRead input) implements Mail<JournalEvents> {
+    private record Found(Input.LogRead input) implements LoopEvent<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {
             loop.onLogRead(input);
@@ -200,7 +200,7 @@ public final class LogReader implements Job {
                 : storage.read(group, wanted.fromSlot(), wanted.toSlot(), wanted.maxBytes(), latest);
         if (latest.lostUpTo > lostUpTo) { // report once, not for every request
             lostUpTo = latest.lostUpTo;
-            mailbox.add(new DamageWatch.JournalDamaged(storage.durablePosition()));
+            mailbox.add(new CorruptionReporter.JournalDamaged(storage.durablePosition()));
         }
         List<Value> values = new ArrayList<>();
         long payload = 0;

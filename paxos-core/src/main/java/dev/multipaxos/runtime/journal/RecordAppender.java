@@ -5,8 +5,8 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.RecordCodec;
-import dev.multipaxos.wire.RuntimeRecord;
+import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.RuntimeRecord;
 
 /**
  * Encodes a group's records and appends them to the storage. All of a node's journal writes pass through this class.

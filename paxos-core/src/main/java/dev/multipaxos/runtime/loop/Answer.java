@@ -4,7 +4,7 @@ package dev.multipaxos.runtime.loop;
  * An event that carries an encoded frame for a client. The frame stays in the mailbox until the loop drains it.
  * @param <L> the loop interface that handles the event
  */
-public interface Answer<L> extends Mail<L> {
+public interface Answer<L> extends LoopEvent<L> {
 
     /** {@return the client's connection} */
     long connection();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * check whether the type is enabled, so nothing is allocated while it is disabled.
  */
 @SuppressWarnings("UnusedVariable") // the recorder reads the fields
-final class FlightEvents implements Flight {
+final class FlightEvents implements JfrEvents {
 
     /** The fields common to all events. */
     @Category("Multipaxos")

@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.loop;
 
-import dev.multipaxos.runtime.SteppedNode;
+import dev.multipaxos.runtime.node.SteppedNode;
 
 /**
  * The work that one of a node's threads repeats by calling {@link #step}. Jobs also expose their steps as non-blocking

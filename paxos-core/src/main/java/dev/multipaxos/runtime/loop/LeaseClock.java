@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.loop;
 
-import dev.multipaxos.wire.LeaseLimit;
+import dev.multipaxos.wire.stored.LeaseLimit;
 import org.jspecify.annotations.Nullable;
 
 /**

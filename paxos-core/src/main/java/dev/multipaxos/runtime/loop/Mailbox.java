@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Frames are limited in bytes and dropped above the limit, since a lost frame costs only time. Drained frames count
  * against the limit until the next turn begins. Each {@link Part} has its own limit, so that no other traffic crowds
  * out messages between members. An eighth of each limit is reserved for short frames, so that a flood of values does
- * not cause heartbeats to be dropped. Calls are limited by their {@link Room} before they are added, and all other
+ * not cause heartbeats to be dropped. Calls are limited by their {@link RequestBudget} before they are added, and all other
  * events by the work that the loop itself requested. Neither is ever dropped.
  * @param <L> the loop that handles the events
  */
@@ -56,7 +56,7 @@ public final class Mailbox<L> {
             this.max = max;
         }
 
-        boolean isRoom(int bytes) {
+        boolean hasCapacity(int bytes) {
             long most = bytes > SHORT_BYTES_MAX ? max - max / 8 : max;
             return filling + draining == 0 || filling + draining + bytes <= most;
         }
@@ -74,8 +74,8 @@ public final class Mailbox<L> {
     private final Object lock = new Object();
     private final long bytesMax;
     private final @Nullable Share[] shares = new Share[PARTS.length]; // created lazily
-    private List<Mail<? super L>> filling = new ArrayList<>();
-    private List<Mail<? super L>> draining = new ArrayList<>();
+    private List<LoopEvent<? super L>> filling = new ArrayList<>();
+    private List<LoopEvent<? super L>> draining = new ArrayList<>();
     private boolean closed;
     private long dropped;
     private volatile boolean asleep;
@@ -102,12 +102,12 @@ public final class Mailbox<L> {
     }
 
     /** Adds an event and wakes the loop. Returns false if the mailbox is closed. */
-    public boolean add(Mail<? super L> mail) {
+    public boolean add(LoopEvent<? super L> loopEvent) {
         synchronized (lock) {
             if (closed) {
                 return false;
             }
-            filling.add(mail);
+            filling.add(loopEvent);
         }
         wake();
         return true;
@@ -117,18 +117,18 @@ public final class Mailbox<L> {
      * Adds a size-limited event without waking the loop; call {@link #wake} at the end of the burst. Returns false if
      * the event was dropped.
      */
-    public boolean add(Part part, Mail<? super L> mail, int bytes) {
+    public boolean add(Part part, LoopEvent<? super L> loopEvent, int bytes) {
         synchronized (lock) {
             Share share = share(part);
             if (closed) {
                 return false;
             }
-            if (!share.isRoom(bytes)) {
+            if (!share.hasCapacity(bytes)) {
                 dropped++;
                 return false;
             }
             share.filling += bytes;
-            filling.add(mail);
+            filling.add(loopEvent);
             return true;
         }
     }
@@ -139,7 +139,7 @@ public final class Mailbox<L> {
      * @param reply the response
      * @param lost creates the event that closes a connection
      */
-    public void answer(Answer<? super L> reply, LongFunction<Mail<? super L>> lost) {
+    public void answer(Answer<? super L> reply, LongFunction<LoopEvent<? super L>> lost) {
         synchronized (lock) {
             if (closed) {
                 return;
@@ -165,8 +165,8 @@ public final class Mailbox<L> {
     private long mostAnswered(Answer<?> more) {
         Map<Long, Long> bytes = new LinkedHashMap<>();
         bytes.put(more.connection(), (long) more.bytes());
-        for (Mail<? super L> mail : filling) {
-            if (mail instanceof Answer<?> reply) {
+        for (LoopEvent<? super L> loopEvent : filling) {
+            if (loopEvent instanceof Answer<?> reply) {
                 bytes.merge(reply.connection(), (long) reply.bytes(), Long::sum);
             }
         }
@@ -176,8 +176,8 @@ public final class Mailbox<L> {
     /** Discards the queued responses of a connection, and returns their size in bytes. */
     private long withdraw(long connection) {
         long[] bytes = new long[1];
-        filling.removeIf(mail -> {
-            if (mail instanceof Answer<?> reply && reply.connection() == connection) {
+        filling.removeIf(loopEvent -> {
+            if (loopEvent instanceof Answer<?> reply && reply.connection() == connection) {
                 bytes[0] += reply.bytes();
                 return true;
             }
@@ -209,15 +209,15 @@ public final class Mailbox<L> {
     }
 
     /** Clears the poke flag. The caller then reads the published state and drains the mailbox. Loop only. */
-    public void heed() {
+    public void clearPoke() {
         poked = false;
     }
 
     /** Removes and returns all events. The caller owns the list until the next call. Loop only. */
-    public List<Mail<? super L>> drain() {
+    public List<LoopEvent<? super L>> drain() {
         draining.clear();
         synchronized (lock) {
-            List<Mail<? super L>> full = filling;
+            List<LoopEvent<? super L>> full = filling;
             filling = draining;
             draining = full;
             for (Share share : shares) {
@@ -253,14 +253,14 @@ public final class Mailbox<L> {
     }
 
     /** {@return a copy of the queued events} Any thread may call this. */
-    public List<Mail<? super L>> waiting() {
+    public List<LoopEvent<? super L>> waiting() {
         synchronized (lock) {
             return new ArrayList<>(filling);
         }
     }
 
     /** Removes obsolete events, none of which may be size-limited. Any thread. */
-    public void forget(Predicate<Mail<? super L>> isOver) {
+    public void forget(Predicate<LoopEvent<? super L>> isOver) {
         synchronized (lock) {
             filling.removeIf(isOver);
         }
@@ -270,10 +270,10 @@ public final class Mailbox<L> {
      * Closes the mailbox. Returns the last drained events followed by the queued ones, because a loop that failed may
      * not have delivered all that it drained. Loop only.
      */
-    public List<Mail<? super L>> close() {
+    public List<LoopEvent<? super L>> close() {
         synchronized (lock) {
             closed = true;
-            List<Mail<? super L>> rest = new ArrayList<>(draining);
+            List<LoopEvent<? super L>> rest = new ArrayList<>(draining);
             rest.addAll(filling);
             draining.clear();
             filling.clear();

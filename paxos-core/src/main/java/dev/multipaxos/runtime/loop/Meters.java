@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.loop;
 
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.loop.Flight.Lasting;
+import dev.multipaxos.runtime.loop.JfrEvents.Lasting;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.WireException;
 import java.util.List;
@@ -39,7 +39,7 @@ public final class Meters {
     private static final int FORCES_MAX = 1_000;
 
     private final TimeSource time;
-    private final Flight flight;
+    private final JfrEvents jfrEvents;
     private final List<NodeMeter> all = new CopyOnWriteArrayList<>();
     private final Queue<Long> forces =
             new ArrayBlockingQueue<>(FORCES_MAX); // unreported fsync durations, in nanoseconds
@@ -51,7 +51,7 @@ public final class Meters {
      */
     public Meters(int node, TimeSource time) {
         this.time = time;
-        this.flight = Flight.of(node);
+        this.jfrEvents = JfrEvents.of(node);
     }
 
     public void add(NodeMeter meter) {
@@ -78,11 +78,11 @@ public final class Meters {
 
     /** Starts measuring a journal fsync. Returns null if it is not measured. */
     public @Nullable Begun force() {
-        return begin(flight.force());
+        return begin(jfrEvents.force());
     }
 
     /**
-     * Records a completed fsync. {@link #tellForces} reports it later, because application code must not delay the
+     * Records a completed fsync. {@link #reportFsyncs} reports it later, because application code must not delay the
      * disk.
      */
     public void forced(@Nullable Begun begun) {
@@ -96,18 +96,18 @@ public final class Meters {
     }
 
     /** Reports the fsyncs since the last call to the meters. Called by a thread that application code may delay. */
-    public void tellForces() {
+    public void reportFsyncs() {
         if (!all.isEmpty()) {
             for (Long next = forces.poll(); next != null; next = forces.poll()) {
                 long nanos = next;
-                tell(meter -> meter.journalForced(nanos));
+                report(meter -> meter.journalForced(nanos));
             }
         }
     }
 
     /** Starts measuring the execution of a slot. Returns null if it is not measured. */
     public @Nullable Begun apply() {
-        return begin(flight.apply());
+        return begin(jfrEvents.apply());
     }
 
     /** Reports that a slot was executed. */
@@ -116,7 +116,7 @@ public final class Meters {
             long nanos = since(begun);
             int commands = count(batch);
             begun.end(slot, commands);
-            tell(meter -> meter.slotExecuted(slot, commands, batch.bytes(), nanos));
+            report(meter -> meter.slotExecuted(slot, commands, batch.bytes(), nanos));
         }
     }
 
@@ -130,7 +130,7 @@ public final class Meters {
 
     /** Starts measuring a snapshot. Returns null if it is not measured. */
     public @Nullable Begun snapshot() {
-        return begin(flight.snapshot());
+        return begin(jfrEvents.snapshot());
     }
 
     /** Reports that a snapshot was written. */
@@ -138,26 +138,26 @@ public final class Meters {
         if (begun != null) {
             long nanos = since(begun);
             begun.end(slot, bytes);
-            tell(meter -> meter.snapshotWritten(bytes, nanos));
+            report(meter -> meter.snapshotWritten(bytes, nanos));
         }
     }
 
     /** Reports a leader change, including the loss of the leader. */
     public void leaderChanged(int leader, long round) {
-        flight.leaderChanged(leader, round);
+        jfrEvents.leaderChanged(leader, round);
     }
 
     /** Reports that the loop has not run a turn for a long time. */
     public void stalled(long nanos) {
-        flight.stalled(nanos);
+        jfrEvents.stalled(nanos);
     }
 
     /** Passes an event to all meters, and catches their exceptions. */
-    public void tell(Consumer<? super NodeMeter> news) {
+    public void report(Consumer<? super NodeMeter> notification) {
         boolean interrupted = InterruptFlag.clear();
         for (NodeMeter meter : all) {
             try {
-                news.accept(meter);
+                notification.accept(meter);
             } catch (Throwable thrown) { // a faulty meter must not stop the node or fail a call
                 if (!complained.getAndSet(true)) {
                     LOG.warn("{} threw; the node continues, and this is logged only once", meter, thrown);

@@ -20,7 +20,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 public final class NodeLog extends LegacyAbstractLogger {
 
     /** The logging context of a hosted group. */
-    public interface Speaker {
+    public interface GroupLogContext {
 
         /** {@return the prefix of the group's log lines} */
         String prefix();
@@ -30,7 +30,7 @@ public final class NodeLog extends LegacyAbstractLogger {
     }
 
     private static final long serialVersionUID = 1;
-    private static final ThreadLocal<@Nullable Speaker> SPEAKER = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable GroupLogContext> LOG_CONTEXT = new ThreadLocal<>();
 
     private final transient Logger log;
 
@@ -45,8 +45,8 @@ public final class NodeLog extends LegacyAbstractLogger {
     }
 
     /** Sets the group for which the calling thread logs from now on; null for none. */
-    public static void speakFor(@Nullable Speaker speaker) {
-        SPEAKER.set(speaker);
+    public static void setLogContext(@Nullable GroupLogContext logContext) {
+        LOG_CONTEXT.set(logContext);
     }
 
     @Override
@@ -56,8 +56,8 @@ public final class NodeLog extends LegacyAbstractLogger {
             String pattern,
             Object @Nullable [] arguments,
             @Nullable Throwable cause) {
-        Speaker speaker = SPEAKER.get();
-        Level used = speaker == null ? level : speaker.level(level);
+        GroupLogContext logContext = LOG_CONTEXT.get();
+        Level used = logContext == null ? level : logContext.level(level);
         if (!log.isEnabledForLevel(used)) {
             return;
         }
@@ -66,7 +66,7 @@ public final class NodeLog extends LegacyAbstractLogger {
             located.setCallerBoundary(getFullyQualifiedCallerName());
         }
         // A group's name may contain braces, so it cannot be part of the pattern.
-        String prefix = speaker == null ? "" : speaker.prefix();
+        String prefix = logContext == null ? "" : logContext.prefix();
         String formatted = MessageFormatter.basicArrayFormat(pattern, arguments);
         String message = PeerText.oneLine(prefix + formatted);
         if (arguments != null && message.equals(formatted)) {

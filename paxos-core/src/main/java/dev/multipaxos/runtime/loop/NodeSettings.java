@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param stateMachine the replicated state machine
  * @param commands the codec for commands
  * @param answers the codec for results
- * @param joining how the node joins an existing cluster; null if it starts as an initial member
+ * @param joinConfig how the node joins an existing cluster; null if it starts as an initial member
  * @param priority the leader priority; the eligible node with the highest priority leads
  * @param <C> the command type
  * @param <R> the result type
@@ -52,20 +52,20 @@ public record NodeSettings<C, R>(
         StateMachine<C, R> stateMachine,
         Codec<C> commands,
         Codec<R> answers,
-        @Nullable Joining joining,
+        @Nullable JoinConfig joinConfig,
         int priority) {
 
     /** {@return this node's advertised address, {@code host:port}} */
     public String address() {
-        if (joining != null) {
-            return joining.address();
+        if (joinConfig != null) {
+            return joinConfig.address();
         }
         return founder().address();
     }
 
     /** {@return this node's zone; empty if none is configured} */
     public String zone() {
-        return joining != null ? joining.zone() : founder().zone();
+        return joinConfig != null ? joinConfig.zone() : founder().zone();
     }
 
     private Member founder() {

@@ -5,11 +5,11 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Detects the periods in which this leader could not get a keep-alive chosen. An outage is the time before it was
- * elected, a pause of its process, or more than {@link StampClock#NEAR_MILLIS} in which it refused proposals or none of
+ * elected, a pause of its process, or more than {@link LogClock#NEAR_MILLIS} in which it refused proposals or none of
  * its proposals was chosen. Owned by the event loop.
  */
 final class OutageDetector {
-    private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(StampClock.NEAR_MILLIS);
+    private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(LogClock.NEAR_MILLIS);
 
     private boolean leaderChanged = true;
     private long pauses;
@@ -47,7 +47,7 @@ final class OutageDetector {
     /**
      * Checks for an outage.
      *
-     * @param pausesNow the value of {@link StampClock#pauses}
+     * @param pausesNow the value of {@link LogClock#pauses}
      * @return whether an outage is in progress or has ended since the last check
      */
     boolean check(Replica leader, long pausesNow, long nowNanos) {

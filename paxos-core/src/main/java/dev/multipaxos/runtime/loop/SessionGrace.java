@@ -81,7 +81,7 @@ public final class SessionGrace {
         }
     }
 
-    private final StampClock clock;
+    private final LogClock clock;
     private final Table table;
     private final long timeoutMillis;
     private final int idsPerBatch;
@@ -92,7 +92,7 @@ public final class SessionGrace {
     private @Nullable Request request;
     private @Nullable Rounds rounds;
     private long renewedMillis = NONE; // the stamp of the last renewal, until commands are proposed again
-    private long toleranceMillis = StampClock.NEAR_MILLIS;
+    private long toleranceMillis = LogClock.NEAR_MILLIS;
 
     /**
      * Creates the grace logic of one node.
@@ -100,7 +100,7 @@ public final class SessionGrace {
      * @param timeoutMillis the session timeout
      * @param batchBytesMax the largest batch that every member accepts
      */
-    public SessionGrace(StampClock clock, Table table, long timeoutMillis, int batchBytesMax) {
+    public SessionGrace(LogClock clock, Table table, long timeoutMillis, int batchBytesMax) {
         this.clock = clock;
         this.table = table;
         this.timeoutMillis = timeoutMillis;
@@ -174,7 +174,7 @@ public final class SessionGrace {
         pending = false;
         request = null;
         renewedMillis = NONE;
-        toleranceMillis = StampClock.NEAR_MILLIS;
+        toleranceMillis = LogClock.NEAR_MILLIS;
     }
 
     private void begin(Driver driver, long nowNanos) {
@@ -216,7 +216,7 @@ public final class SessionGrace {
         } else if (renewedMillis != NONE) {
             return endMillis - renewedMillis <= toleranceMillis;
         }
-        return endMillis - table.logTimeMillis() <= StampClock.NEAR_MILLIS
+        return endMillis - table.logTimeMillis() <= LogClock.NEAR_MILLIS
                 && table.oldestUseMillis() >= endMillis - SAFE_AGE_MILLIS;
     }
 

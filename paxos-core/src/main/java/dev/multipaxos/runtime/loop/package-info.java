@@ -1,12 +1,12 @@
 /**
  * The building blocks of the event loop and its auxiliary threads. Start with {@link
  * dev.multipaxos.runtime.loop.Driver}. {@link dev.multipaxos.runtime.loop.Mailbox} carries events to the loop, and
- * {@link dev.multipaxos.runtime.loop.Handover} carries work from the loop to other threads.
+ * {@link dev.multipaxos.runtime.loop.BatchQueue} carries work from the loop to other threads.
  * <p>Callers must follow these rules:
  * <ul>
  * <li>Only the loop's thread calls the driver and drains the mailbox.
  * <li>A thread that publishes a value for the loop pokes the mailbox afterwards.
- * <li>Items added to a {@code Handover} are pushed at the end of the turn.
+ * <li>Items added to a {@code BatchQueue} are pushed at the end of the turn.
  * </ul>
  */
 @NullMarked

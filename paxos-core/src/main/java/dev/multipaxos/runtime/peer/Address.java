@@ -41,9 +41,9 @@ public final class Address {
         if (scheme >= 0) {
             return named + "must look like host:port: leave out " + text.substring(0, scheme + 3);
         }
-        String unseen = unseen(text);
-        if (!unseen.isEmpty()) {
-            return named + unseen;
+        String invisibleCharacterProblem = invisibleCharacterProblem(text);
+        if (!invisibleCharacterProblem.isEmpty()) {
+            return named + invisibleCharacterProblem;
         }
         if (text.matches("(?s).*[,;\\s].*")) {
             return named + "must be one host:port, without spaces: each member has its own address";
@@ -71,9 +71,9 @@ public final class Address {
      * the host name.
      * @return the end of a sentence about the text; empty if there is no such character
      */
-    public static String unseen(String text) {
+    public static String invisibleCharacterProblem(String text) {
         return text.codePoints()
-                .filter(Address::isUnseen)
+                .filter(Address::isInvisible)
                 .mapToObj(found -> String.format(
                         Locale.ROOT,
                         "contains an invisible character, U+%04X%s: leave it out",
@@ -84,7 +84,7 @@ public final class Address {
     }
 
     /** Unusual Unicode spaces count as invisible. Ordinary whitespace is reported separately. */
-    private static boolean isUnseen(int character) {
+    private static boolean isInvisible(int character) {
         return Character.getType(character) == Character.FORMAT
                 || (Character.isSpaceChar(character) && character != ' ')
                 || (Character.isISOControl(character) && !Character.isWhitespace(character));

@@ -24,7 +24,7 @@ public final class AddressBook {
     private final int self;
     private final Transport transport;
     private final TreeMap<Integer, Contact> contacts = new TreeMap<>();
-    private final Map<Integer, String> dialled = new HashMap<>();
+    private final Map<Integer, String> connectedAddresses = new HashMap<>();
     private Register register;
     private boolean begun;
     private boolean moved; // Whether a member's new address has yet to be persisted.
@@ -45,7 +45,7 @@ public final class AddressBook {
     /** Connects to all known nodes once the transport has started. */
     public void begin() {
         begun = true;
-        contacts.values().forEach(this::dial);
+        contacts.values().forEach(this::connectTo);
     }
 
     /** Records a reported address. */
@@ -62,7 +62,7 @@ public final class AddressBook {
         contacts.put(contact.node(), contact);
         publish();
         if (begun) {
-            dial(contact);
+            connectTo(contact);
         }
     }
 
@@ -80,15 +80,15 @@ public final class AddressBook {
         return was;
     }
 
-    private void dial(Contact contact) {
-        String before = dialled.get(contact.node());
+    private void connectTo(Contact contact) {
+        String before = connectedAddresses.get(contact.node());
         if (contact.node() == self || (before != null && isSame(contact.address(), before))) {
             return;
         }
         if (before != null) {
             LOG.info("node {}: node {} has moved from {} to {}", self, contact.node(), before, contact.address());
         }
-        dialled.put(contact.node(), contact.address());
+        connectedAddresses.put(contact.node(), contact.address());
         transport.connect(contact.node(), contact.address());
     }
 
@@ -110,16 +110,16 @@ public final class AddressBook {
     public void lost(int node) {
         if (node != self && register.isRemoved(node)) {
             contacts.remove(node);
-            if (dialled.remove(node) != null) {
+            if (connectedAddresses.remove(node) != null) {
                 transport.disconnect(node);
             }
         }
     }
 
     /** Reconnects to peers that are connected but silent. The new handshake may reveal the cause. */
-    public void dialAnew(Set<Integer> silent) {
+    public void reconnect(Set<Integer> silent) {
         for (int node : silent) {
-            String address = dialled.get(node);
+            String address = connectedAddresses.get(node);
             if (address != null) {
                 transport.disconnect(node);
                 transport.connect(node, address);
@@ -167,7 +167,7 @@ public final class AddressBook {
     }
 
     /** Records several reported addresses. */
-    public void learnAll(Collection<Contact> said) {
-        said.forEach(this::learn);
+    public void learnAll(Collection<Contact> reported) {
+        reported.forEach(this::learn);
     }
 }

@@ -3,19 +3,19 @@ package dev.multipaxos.runtime.peer;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
-import dev.multipaxos.runtime.execution.AgreedLevels;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.spi.Transport.Verdict;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.Hello.Cause;
-import dev.multipaxos.wire.HelloCodec;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.InstanceId;
-import dev.multipaxos.wire.Levels;
 import dev.multipaxos.wire.PeerText;
-import dev.multipaxos.wire.Pinned;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.Hello.Cause;
+import dev.multipaxos.wire.peer.HelloCodec;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -39,7 +39,8 @@ public final class Handshake {
     private volatile Register members;
     private boolean borrows; // Whether another node on this host verifies and records peer storages. Loop only.
     private boolean contactRecorded; // Whether the journal records a peer contact since the restart point. Loop only.
-    private volatile Levels required = Levels.NONE; // This field and the next are written under this object's lock.
+    private volatile FeatureLevels required =
+            FeatureLevels.NONE; // This field and the next are written under this object's lock.
     private volatile Set<Integer> lagging = Set.of(); // The peers that are below the required levels.
 
     /** Creates the handshake logic of a node whose members never change. */
@@ -47,7 +48,7 @@ public final class Handshake {
         this(
                 identity,
                 Register.founded(Configuration.majority(identity.founding().members().stream()
-                        .mapToInt(FoundingRecord.Founder::node)
+                        .mapToInt(BootstrapConfig.Founder::node)
                         .toArray())),
                 () -> InstanceId.UNKNOWN);
     }
@@ -77,7 +78,7 @@ public final class Handshake {
      * Records that a peer's pin is durable. Ignores pins from another cluster, made before this storage was
      * bootstrapped again.
      */
-    public void pinned(Pinned peer) {
+    public void pinned(PeerStorageRecord peer) {
         if (peer.cluster() == 0 || peer.cluster() == identity.cluster()) {
             known(peer.node(), peer.storageId()).noted(peer);
         }
@@ -120,17 +121,17 @@ public final class Handshake {
      * @return the record; null if the persisted one is recent enough
      */
     @Nullable
-    public Pinned news(int node) {
+    public PeerStorageRecord recordToPersist(int node) {
         KnownStorage storage = storages.get(node);
         if (storage == null || borrows) {
             return null;
         }
-        Pinned news = storage.news();
+        PeerStorageRecord recordToPersist = storage.recordToPersist();
         if (!contactRecorded) { // Any record makes the next start set a new restart point.
             contactRecorded = true;
-            return news == null ? storage.pinned() : news;
+            return recordToPersist == null ? storage.peerStorageRecord() : recordToPersist;
         }
-        return news;
+        return recordToPersist;
     }
 
     /** {@return the {@link InstanceId} of this node's state} */
@@ -150,12 +151,12 @@ public final class Handshake {
     /**
      * Validates a handshake message, and pins the storage of a member that connects for the first time. The receiver of
      * a permanent refusal interprets it with {@link #exclusion}.
-     * @param dialled the node that this node connected to, or 0 for an inbound connection
+     * @param expectedPeer the node that this node connected to, or 0 for an inbound connection
      * @param remote the remote address
      * @param bytes the handshake message
      * @return whether the connection is accepted
      */
-    Verdict judge(int dialled, String remote, Bytes bytes) {
+    Verdict judge(int expectedPeer, String remote, Bytes bytes) {
         Hello hello;
         try {
             hello = HelloCodec.decode(bytes);
@@ -167,19 +168,19 @@ public final class Handshake {
         }
         if (hello instanceof Hello.Client client) {
             String problem = clientProblem(client);
-            return dialled != 0 || problem != null
+            return expectedPeer != 0 || problem != null
                     ? refused(
                             remote,
                             problem != null
                                     ? problem
-                                    : "expected node " + dialled + " at this address, but a client responded")
+                                    : "expected node " + expectedPeer + " at this address, but a client responded")
                     : Verdict.client();
         }
         Hello.Member member = (Hello.Member) hello;
-        if (isFoundedAgain(member)) {
+        if (isBootstrappedAgain(member)) {
             return judgeStorage(remote, member);
         }
-        String problem = memberProblem(dialled, member);
+        String problem = memberProblem(expectedPeer, member);
         return problem == null ? judgeStorage(remote, member) : refused(remote, problem);
     }
 
@@ -187,7 +188,7 @@ public final class Handshake {
      * Checks whether a member has a newly formatted storage whose founding record differs only in having larger limits.
      * Such a member has lost its storage and does not belong to another cluster.
      */
-    private boolean isFoundedAgain(Hello.Member member) {
+    private boolean isBootstrappedAgain(Hello.Member member) {
         KnownStorage known = storages.get(member.from());
         if (known == null
                 || known.storageId() == member.storageId()
@@ -196,7 +197,8 @@ public final class Handshake {
             return false;
         }
         try {
-            return Founding.raisesLimits(identity.founding(), FoundingRecordCodec.decode(member.foundingRecord()));
+            return BootstrapCheck.raisesLimits(
+                    identity.founding(), BootstrapConfigCodec.decode(member.foundingRecord()));
         } catch (WireException e) {
             return false;
         }
@@ -249,11 +251,11 @@ public final class Handshake {
         noteLagging();
         return member.levels().covers(required) // Read after noteLagging; mayRequire uses the opposite order.
                 ? Verdict.peer(member.from())
-                : refused(remote, "node " + member.from() + " " + AgreedLevels.lack(member.levels(), required));
+                : refused(remote, "node " + member.from() + " " + ClusterFeatureLevels.lack(member.levels(), required));
     }
 
     private synchronized void noteLagging() {
-        lagging = required.equals(Levels.NONE)
+        lagging = required.equals(FeatureLevels.NONE)
                 ? Set.of()
                 : storages.entrySet().stream()
                         .filter(peer -> !members.isRemoved(peer.getKey()))
@@ -263,12 +265,12 @@ public final class Handshake {
     }
 
     /**
-     * {@return the levels that a peer last announced; {@link Levels#NONE} if it has not connected since this node
+     * {@return the levels that a peer last announced; {@link FeatureLevels#NONE} if it has not connected since this node
      * started}
      */
-    public Levels levels(int node) {
+    public FeatureLevels levels(int node) {
         KnownStorage storage = storages.get(node);
-        return storage == null ? Levels.NONE : storage.levels();
+        return storage == null ? FeatureLevels.NONE : storage.levels();
     }
 
     /**
@@ -278,7 +280,7 @@ public final class Handshake {
     public boolean hasVerifiedState(int node) {
         KnownStorage storage = storages.get(node);
         return storage != null
-                && storage.levels().covers(Levels.BOUND_STORES)
+                && storage.levels().covers(FeatureLevels.BOUND_STORES)
                 && (storage.instanceId() != InstanceId.UNKNOWN || instanceId() == InstanceId.UNKNOWN);
     }
 
@@ -292,11 +294,11 @@ public final class Handshake {
 
     /** {@return a sentence that explains why a peer is lagging; empty if it is not} */
     public String lack(int node) {
-        return isLagging(node) ? "node " + node + " " + AgreedLevels.lack(levels(node), required) : "";
+        return isLagging(node) ? "node " + node + " " + ClusterFeatureLevels.lack(levels(node), required) : "";
     }
 
     /** Raises the levels that peers must support. */
-    public synchronized void require(Levels levels) {
+    public synchronized void require(FeatureLevels levels) {
         required = required.raisedTo(levels);
         noteLagging();
     }
@@ -306,8 +308,8 @@ public final class Handshake {
      * may never become members, do not block the change.
      * @return false if a member lacks the levels, in which case the required levels are unchanged
      */
-    public synchronized boolean mayRequire(Levels levels) {
-        Levels before = required;
+    public synchronized boolean mayRequire(FeatureLevels levels) {
+        FeatureLevels before = required;
         require(levels);
         if (lagging.stream().anyMatch(members::isMember)) {
             required = before;
@@ -363,14 +365,14 @@ public final class Handshake {
         return null;
     }
 
-    private @Nullable String memberProblem(int dialled, Hello.Member member) {
+    private @Nullable String memberProblem(int expectedPeer, Hello.Member member) {
         if (member.version() != Hello.PROTOCOL_VERSION) {
             return versionProblem(member.version());
         } else if (member.group() != identity.group()) {
             return groupProblem(member.group());
         } else if (!member.foundingRecord().equals(identity.foundingBytes())
                 || member.cluster() != identity.cluster()) {
-            return foundedOtherwise(member);
+            return bootstrapMismatch(member);
         } else if (members.isOtherThan(member.firstChange())) {
             return "node " + member.from()
                     + " belongs to another cluster that has the same bootstrap configuration: the first"
@@ -389,10 +391,10 @@ public final class Handshake {
             return "duplicate node id: the peer claims to be node " + member.from() + ", with storage "
                     + hex(member.storageId()) + ", but this node has the same id, with storage "
                     + hex(identity.storageId()) + "; start one of them with its own id and storage";
-        } else if (!members.isMember(member.from()) && !member.levels().covers(Levels.MEMBERS)) {
+        } else if (!members.isMember(member.from()) && !member.levels().covers(FeatureLevels.MEMBERS)) {
             return "node " + member.from() + " is not a member of this cluster; its members are " + members.members();
-        } else if (dialled != 0 && member.from() != dialled) {
-            return "expected node " + dialled + " at this address, but node " + member.from() + " responded";
+        } else if (expectedPeer != 0 && member.from() != expectedPeer) {
+            return "expected node " + expectedPeer + " at this address, but node " + member.from() + " responded";
         } else if (member.to() != 0 && member.to() != identity.node()) {
             return "its handshake is addressed to node " + member.to() + ", but this is node " + identity.node()
                     + "; the addresses of the two are mixed up";
@@ -406,10 +408,10 @@ public final class Handshake {
     }
 
     private String clientsGroupProblem(int group) {
-        if (identity.group() == FoundingRecord.CATALOG) {
+        if (identity.group() == BootstrapConfig.CATALOG) {
             return "this is a PaxosHost: call its groups with HostClient, and get its status with"
                     + " PaxosHost.status(). PaxosClient, PaxosNode and the paxos command are for single nodes";
-        } else if (group == FoundingRecord.CATALOG) {
+        } else if (group == BootstrapConfig.CATALOG) {
             return "this is a PaxosNode: call it with PaxosClient. HostClient and PaxosHost are for hosts";
         }
         return groupProblem(group);
@@ -420,17 +422,17 @@ public final class Handshake {
     }
 
     /** Describes a founding record mismatch in words that are true for both nodes, because both log it. */
-    private String foundedOtherwise(Hello.Member member) {
-        FoundingRecord theirs;
+    private String bootstrapMismatch(Hello.Member member) {
+        BootstrapConfig theirs;
         try {
-            theirs = FoundingRecordCodec.decode(member.foundingRecord());
+            theirs = BootstrapConfigCodec.decode(member.foundingRecord());
         } catch (WireException e) {
             return "node " + member.from() + " belongs to cluster " + hex(member.cluster()) + ", node "
                     + identity.node() + " to cluster " + hex(identity.cluster()) + " (" + e.getMessage() + ")";
         }
-        boolean sameMeaning = Founding.meanTheSame(theirs, identity.founding());
+        boolean sameMeaning = BootstrapCheck.meanTheSame(theirs, identity.founding());
         return "node " + member.from() + " belongs to another cluster, or was bootstrapped differently: "
-                + Founding.differences(
+                + BootstrapCheck.differences(
                         theirs,
                         (member.from() == identity.node() ? "at the other node " : "at node ") + member.from(),
                         identity.founding(),
@@ -472,7 +474,7 @@ public final class Handshake {
         } else if (!known.isDurable()) {
             return "its storage is not durably recorded on this node yet";
         } else if (isLagging(node)) {
-            return "it " + AgreedLevels.lack(known.levels(), required);
+            return "it " + ClusterFeatureLevels.lack(known.levels(), required);
         }
         known.seen(envelope.position());
         return null;

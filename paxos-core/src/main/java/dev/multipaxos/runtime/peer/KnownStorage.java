@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.peer;
 
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.Pinned;
-import dev.multipaxos.wire.RestartPoint;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RestartPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +27,7 @@ final class KnownStorage {
     private long bootCount; // The boot count of the latest observed run.
     private long lifeId; // The id of that run, or 0 if unknown.
     private long restartToken; // The token of that run's restart point, or 0 if unknown.
-    private Levels levels = Levels.NONE; // The levels last announced in that run.
+    private FeatureLevels levels = FeatureLevels.NONE; // The levels last announced in that run.
     private long instanceId; // The instance id from the last handshake in that run.
     private long position; // The highest position observed in any run.
     private long positionBefore; // The highest position observed before the latest run, which cannot start lower.
@@ -50,16 +50,16 @@ final class KnownStorage {
     }
 
     /** Records that a pin is durable on this node's disk. */
-    synchronized void noted(Pinned pinned) {
+    synchronized void noted(PeerStorageRecord peerStorageRecord) {
         durable = true;
         noted = true;
-        notedBootCount = Math.max(notedBootCount, pinned.bootCount());
-        notedPosition = Math.max(notedPosition, pinned.position());
-        if (pinned.bootCount() > bootCount) {
-            bootCount = pinned.bootCount();
-            restartToken = pinned.restartToken();
+        notedBootCount = Math.max(notedBootCount, peerStorageRecord.bootCount());
+        notedPosition = Math.max(notedPosition, peerStorageRecord.position());
+        if (peerStorageRecord.bootCount() > bootCount) {
+            bootCount = peerStorageRecord.bootCount();
+            restartToken = peerStorageRecord.restartToken();
         }
-        position = Math.max(position, pinned.position());
+        position = Math.max(position, peerStorageRecord.position());
     }
 
     /**
@@ -117,18 +117,18 @@ final class KnownStorage {
     }
 
     /** Records the levels and instance id announced in a run that passed {@link #problem}. */
-    synchronized void canRead(long life, Levels said, long itsInstanceId) {
+    synchronized void canRead(long life, FeatureLevels announced, long itsInstanceId) {
         if (life == bootCount) { // Otherwise the peer has restarted since.
-            levels = said;
+            levels = announced;
             instanceId = itsInstanceId;
         }
     }
 
     /**
-     * {@return the levels that the peer last announced; {@link Levels#NONE} if it has not connected since this node
+     * {@return the levels that the peer last announced; {@link FeatureLevels#NONE} if it has not connected since this node
      * started}
      */
-    synchronized Levels levels() {
+    synchronized FeatureLevels levels() {
         return levels;
     }
 
@@ -143,18 +143,18 @@ final class KnownStorage {
     }
 
     /** {@return the record to persist now; null if too little has changed} */
-    synchronized @Nullable Pinned news() {
+    synchronized @Nullable PeerStorageRecord recordToPersist() {
         if (noted && bootCount == notedBootCount && position - notedPosition < NOTED_EVERY_BYTES) {
             return null;
         }
         noted = true;
         notedBootCount = bootCount;
         notedPosition = position;
-        return pinned();
+        return peerStorageRecord();
     }
 
     /** {@return the record of the currently known state} */
-    synchronized Pinned pinned() {
-        return new Pinned(node, storageId, bootCount, position, cluster, restartToken, null);
+    synchronized PeerStorageRecord peerStorageRecord() {
+        return new PeerStorageRecord(node, storageId, bootCount, position, cluster, restartToken, null);
     }
 }

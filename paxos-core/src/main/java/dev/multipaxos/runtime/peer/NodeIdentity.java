@@ -1,13 +1,13 @@
 package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.RestartPoint;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.stored.RestartPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,26 +26,26 @@ import org.jspecify.annotations.Nullable;
 public record NodeIdentity(
         int node,
         long cluster,
-        FoundingRecord founding,
+        BootstrapConfig founding,
         Bytes foundingBytes,
         long storageId,
         long bootCount,
         long lifeId,
-        Levels levels,
+        FeatureLevels levels,
         Contact contact,
         @Nullable RestartPoint restartPoint) {
 
     public static NodeIdentity of(
-            int node, FoundingRecord founding, Bytes foundingBytes, long storageId, long bootCount, long lifeId) {
+            int node, BootstrapConfig founding, Bytes foundingBytes, long storageId, long bootCount, long lifeId) {
         return new NodeIdentity(
                 node,
-                FoundingRecordCodec.clusterId(foundingBytes),
+                BootstrapConfigCodec.clusterId(foundingBytes),
                 founding,
                 foundingBytes,
                 storageId,
                 bootCount,
                 lifeId,
-                new Levels(Levels.KNOWN, 0, 0, 0),
+                new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0),
                 new Contact(node, "", bootCount),
                 null);
     }
@@ -58,7 +58,7 @@ public record NodeIdentity(
     }
 
     /** {@return a copy with the given feature levels} */
-    public NodeIdentity reading(Levels more) {
+    public NodeIdentity reading(FeatureLevels more) {
         return new NodeIdentity(
                 node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, more, contact, restartPoint);
     }
@@ -113,12 +113,12 @@ public record NodeIdentity(
     }
 
     /** {@return the maximum command size when all members support the given levels} */
-    public int valueBytes(Levels common) {
+    public int valueBytes(FeatureLevels common) {
         return Math.max(founding.valueBytesMax(), common.valueBytes());
     }
 
     /** {@return the maximum frame size when all members support the given levels} */
-    public int frameBytes(Levels common) {
+    public int frameBytes(FeatureLevels common) {
         return Math.max(founding.frameBytesMax(), common.frameBytes());
     }
 }

@@ -6,11 +6,11 @@ import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.OutOfLine;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.PeerCodec;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
 import java.util.function.IntPredicate;
 
 /** Adds envelopes to frames and sends them, with one flush for any number of frames. Owned by the event loop. */
@@ -21,7 +21,7 @@ public final class Outbox implements Driver.Network {
     private final JournalWriter storage;
     private final IntPredicate isLagging;
 
-    private boolean said;
+    private boolean needsFlush;
 
     /**
      * Creates an outbox.
@@ -43,17 +43,17 @@ public final class Outbox implements Driver.Network {
         if (inVain || isLagging.test(to)) {
             return;
         }
-        said = true;
+        needsFlush = true;
         OutOfLine.run(() -> transport.send(to, PeerCodec.head(envelope(to), message), PeerCodec.body(message)));
     }
 
     /** Sends a message outside the consensus protocol. Returns false if it was dropped immediately. */
-    public boolean send(int to, Edge edge) {
+    public boolean send(int to, ControlMessage controlMessage) {
         if (isLagging.test(to)) {
             return false;
         }
-        said = true;
-        return transport.send(to, PeerCodec.head(envelope(to), edge), PeerCodec.body(edge));
+        needsFlush = true;
+        return transport.send(to, PeerCodec.head(envelope(to), controlMessage), PeerCodec.body(controlMessage));
     }
 
     public void sendToClient(long connection, ClientMessage message) {
@@ -61,7 +61,7 @@ public final class Outbox implements Driver.Network {
     }
 
     public void sendToClient(long connection, Bytes head, Bytes body) {
-        said = true;
+        needsFlush = true;
         transport.sendToClient(connection, head, body);
     }
 
@@ -71,8 +71,8 @@ public final class Outbox implements Driver.Network {
 
     @Override
     public void flush() {
-        if (said) {
-            said = false;
+        if (needsFlush) {
+            needsFlush = false;
             OutOfLine.run(transport::flush);
         }
     }

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.wire.Contact;
-import dev.multipaxos.wire.Hello;
+import dev.multipaxos.wire.peer.Hello;
 import java.util.List;
 
 /** Network events, handled on the event loop's thread. */
@@ -17,7 +17,7 @@ public interface PeerEvents {
     void onClientClosed(long connection);
 
     /** A member completed the handshake, which includes its address. Its storage state may need to be persisted. */
-    void onGreeted(PeerGate.Greeted member);
+    void onHandshakeCompleted(PeerGate.HandshakeCompleted member);
 
     /** A queried node has reported node addresses. */
     void onContacts(List<Contact> contacts);

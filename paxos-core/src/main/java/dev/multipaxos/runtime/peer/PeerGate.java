@@ -2,14 +2,14 @@ package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.journal.JournalWriter;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.Contact;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.HelloCodec;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -21,7 +21,7 @@ import java.util.TreeSet;
 public final class PeerGate implements Transport.Receiver {
 
     /** A frame from a node. */
-    public record PeerFrame(int node, Bytes frame) implements Mail<PeerEvents> {
+    public record PeerFrame(int node, Bytes frame) implements LoopEvent<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
             loop.onPeerFrame(this);
@@ -29,7 +29,7 @@ public final class PeerGate implements Transport.Receiver {
     }
 
     /** A frame from a client. */
-    public record ClientFrame(long connection, Caller caller, Bytes frame) implements Mail<PeerEvents> {
+    public record ClientFrame(long connection, Caller caller, Bytes frame) implements LoopEvent<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
             loop.onClientFrame(this);
@@ -37,7 +37,7 @@ public final class PeerGate implements Transport.Receiver {
     }
 
     /** A client has disconnected. */
-    record ClientClosed(long connection) implements Mail<PeerEvents> {
+    record ClientClosed(long connection) implements LoopEvent<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
             loop.onClientClosed(connection);
@@ -45,15 +45,15 @@ public final class PeerGate implements Transport.Receiver {
     }
 
     /** A peer completed the handshake, which includes its address. Its storage state may need to be persisted. */
-    public record Greeted(Hello.Member hello) implements Mail<PeerEvents> {
+    public record HandshakeCompleted(Hello.Member hello) implements LoopEvent<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
-            loop.onGreeted(this);
+            loop.onHandshakeCompleted(this);
         }
     }
 
     /** A queried node has reported node addresses. */
-    public record Described(List<Contact> contacts) implements Mail<PeerEvents> {
+    public record Described(List<Contact> contacts) implements LoopEvent<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
             loop.onContacts(contacts);
@@ -61,7 +61,7 @@ public final class PeerGate implements Transport.Receiver {
     }
 
     /** A peer has permanently refused this storage. */
-    record Excluded(Hello.Refusal refusal) implements Mail<PeerEvents> {
+    record Excluded(Hello.Refusal refusal) implements LoopEvent<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
             loop.onExcluded(refusal);
@@ -69,7 +69,7 @@ public final class PeerGate implements Transport.Receiver {
     }
 
     /** A peer connected or disconnected. */
-    public record Reachable(int node, boolean connected) implements Mail<PeerEvents> {
+    public record Reachable(int node, boolean connected) implements LoopEvent<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
             loop.onReachable(this);
@@ -95,14 +95,14 @@ public final class PeerGate implements Transport.Receiver {
     }
 
     @Override
-    public Transport.Verdict onHello(int dialled, String remote, Bytes hello) {
-        Transport.Verdict verdict = handshake.judge(dialled, remote, hello);
+    public Transport.Verdict onHello(int expectedPeer, String remote, Bytes hello) {
+        Transport.Verdict verdict = handshake.judge(expectedPeer, remote, hello);
         // An inbound connection must not be able to stop the node.
-        Hello.Refusal exclusion = dialled == 0 ? null : handshake.exclusion(hello);
+        Hello.Refusal exclusion = expectedPeer == 0 ? null : handshake.exclusion(hello);
         if (exclusion != null) {
             mailbox.add(new Excluded(exclusion));
         } else if (verdict.refusal() == null && verdict.node() != 0) {
-            mailbox.add(new Greeted(member(hello)));
+            mailbox.add(new HandshakeCompleted(member(hello)));
         }
         return verdict;
     }

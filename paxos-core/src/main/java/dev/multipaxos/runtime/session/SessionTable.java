@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.session;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.SnapshotCodec;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;

@@ -2,9 +2,9 @@ package dev.multipaxos.runtime.session;
 
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.SnapshotCodec;
-import dev.multipaxos.wire.SnapshotPart;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;

@@ -23,20 +23,20 @@ public final class JournalTrim {
     private final JournalHold hold;
     private final long trimmedBefore; // Earlier runs trimmed the journal up to this slot.
 
-    private long counting; // A snapshot covers the log up to this slot.
+    private long snapshotSlot; // A snapshot covers the log up to this slot.
     private long stored; // The state machine's own store covers the log up to this slot.
     private boolean due; // Whether the last run ended before it had trimmed.
     private long damagedEnd; // The journal below this position contains corruption; 0 if there is none.
-    private boolean isTight; // Whether disk space is low.
+    private boolean isSpaceLow; // Whether disk space is low.
     private boolean hasRolled; // Whether old segments must be deleted even if they hold no slot.
     private long snapshotBytes; // The size of the last snapshot taken in this run.
-    private long letGoUpTo; // The release of retained log up to this slot has been logged.
+    private long releasedUpTo; // The release of retained log up to this slot has been logged.
 
     /**
      * Creates an instance.
      * @param self this node's id
      * @param retention the retention settings
-     * @param past the truncation point and the corruption found at startup
+     * @param initialSnapshotState the truncation point and the corruption found at startup
      * @param storage performs the truncation
      * @param lowestNeeded returns the lowest slot, at or above its argument, that must stay in the journal for a member
      *     that is receiving a snapshot; {@link Long#MAX_VALUE} if there is none
@@ -45,7 +45,7 @@ public final class JournalTrim {
     public JournalTrim(
             int self,
             Retention retention,
-            Past past,
+            InitialSnapshotState initialSnapshotState,
             JournalJob storage,
             LongUnaryOperator lowestNeeded,
             LongConsumer snapshotted) {
@@ -55,15 +55,15 @@ public final class JournalTrim {
         this.lowestNeeded = lowestNeeded;
         this.snapshotted = snapshotted;
         this.hold = new JournalHold(retention);
-        this.trimmedBefore = past.trimmedUpTo();
-        this.damagedEnd = past.isDamaged() ? storage.writer().position() : 0;
+        this.trimmedBefore = initialSnapshotState.trimmedUpTo();
+        this.damagedEnd = initialSnapshotState.isDamaged() ? storage.writer().position() : 0;
     }
 
     /**
      * Sets the slot of the snapshot that covers the log at startup. The last run may have ended before it had trimmed.
      */
     void begin(long slot) {
-        counting = slot;
+        snapshotSlot = slot;
         due = slot > trimmedBefore;
     }
 
@@ -76,14 +76,14 @@ public final class JournalTrim {
     }
 
     /** {@return the slot up to which a snapshot covers the log} */
-    long counting() {
-        return counting;
+    long snapshotSlot() {
+        return snapshotSlot;
     }
 
     /** Records that a local snapshot covers the log up to a slot. Later slots are stored after the journal position. */
-    void counts(long slot, long position) {
-        counting = Math.max(counting, slot);
-        standsFor(slot, position);
+    void coveredBySnapshot(long slot, long position) {
+        snapshotSlot = Math.max(snapshotSlot, slot);
+        onCovered(slot, position);
     }
 
     /**
@@ -92,10 +92,10 @@ public final class JournalTrim {
      */
     void stored(long slot, long position) {
         stored = slot;
-        standsFor(slot, position);
+        onCovered(slot, position);
     }
 
-    private void standsFor(long slot, long position) {
+    private void onCovered(long slot, long position) {
         hold.passed(slot, position);
         snapshotted.accept(slot);
         trim();
@@ -103,7 +103,7 @@ public final class JournalTrim {
 
     /** Records that a snapshot from another member covers the log up to a slot. */
     void installed(long slot) {
-        counting = slot;
+        snapshotSlot = slot;
     }
 
     /** Records the size of a new snapshot, as an estimate for the next snapshot that is sent to a member. */
@@ -122,8 +122,8 @@ public final class JournalTrim {
     }
 
     /** Records whether disk space is low. */
-    void onRoom(boolean tight) {
-        isTight = tight;
+    void onDiskSpace(boolean tight) {
+        isSpaceLow = tight;
     }
 
     /** Continues the journal under the current key. From now on no trim keeps older segments for members that lag. */
@@ -134,23 +134,23 @@ public final class JournalTrim {
 
     /** Truncates as much of the journal as possible. */
     void trim() {
-        long held = isTight ? Long.MAX_VALUE : hold.lowest(storage.writer().position(), snapshotBytes);
-        long upTo = Math.min(Math.max(counting, stored), lowestNeeded.applyAsLong(held) - 1);
+        long held = isSpaceLow ? Long.MAX_VALUE : hold.lowest(storage.writer().position(), snapshotBytes);
+        long upTo = Math.min(Math.max(snapshotSlot, stored), lowestNeeded.applyAsLong(held) - 1);
         if (upTo > 0 || (upTo == 0 && hasRolled)) {
-            noteLetGo(lowestNeeded.applyAsLong(0), upTo);
-            storage.trim(upTo, isTight ? 0 : retention.keepBytes(), damagedEnd);
+            logRelease(lowestNeeded.applyAsLong(0), upTo);
+            storage.trim(upTo, isSpaceLow ? 0 : retention.keepBytes(), damagedEnd);
         }
     }
 
-    private void noteLetGo(long needed, long upTo) {
-        if (needed <= upTo && needed > letGoUpTo) {
-            letGoUpTo = upTo;
+    private void logRelease(long needed, long upTo) {
+        if (needed <= upTo && needed > releasedUpTo) {
+            releasedUpTo = upTo;
             LOG.warn(
                     "node {} truncates the log from slot {} on, although a member needs it after the"
                             + " snapshot that it is receiving: {}. The member will receive a newer snapshot instead",
                     self,
                     needed,
-                    isTight ? "disk space is low" : "too much log has accumulated after the snapshot");
+                    isSpaceLow ? "disk space is low" : "too much log has accumulated after the snapshot");
         }
     }
 }

@@ -30,18 +30,19 @@ final class Repair {
 
     /**
      * Creates an instance.
-     * @param past the losses found at startup
+     * @param initialSnapshotState the losses found at startup
      * @param apply provides the state machine's progress
      * @param trim deletes the corrupt part of the journal
      */
-    Repair(Past past, Applier apply, JournalTrim trim) {
+    Repair(InitialSnapshotState initialSnapshotState, Applier apply, JournalTrim trim) {
         this.apply = apply;
         this.trim = trim;
-        this.chosenUpTo = past.chosenUpTo();
-        this.damagedSlot = past.damagedUpTo();
-        this.lostUpTo = Math.max(past.damagedUpTo(), past.trimmedUpTo());
-        boolean snapshotLost = past.snapshot().slot() < past.trimmedUpTo() && !apply.isDurable();
-        this.due = past.isDamaged() || snapshotLost;
+        this.chosenUpTo = initialSnapshotState.chosenUpTo();
+        this.damagedSlot = initialSnapshotState.damagedUpTo();
+        this.lostUpTo = Math.max(initialSnapshotState.damagedUpTo(), initialSnapshotState.trimmedUpTo());
+        boolean snapshotLost =
+                initialSnapshotState.snapshot().slot() < initialSnapshotState.trimmedUpTo() && !apply.isDurable();
+        this.due = initialSnapshotState.isDamaged() || snapshotLost;
     }
 
     /** {@return whether data is lost and no snapshot has been started to replace it} */
@@ -135,7 +136,7 @@ final class Repair {
      * @return whether the snapshot was needed
      */
     boolean onSnapshotDamaged(long slot) {
-        boolean needed = slot >= trim.counting() && !apply.isDurable();
+        boolean needed = slot >= trim.snapshotSlot() && !apply.isDurable();
         due |= needed;
         return needed;
     }

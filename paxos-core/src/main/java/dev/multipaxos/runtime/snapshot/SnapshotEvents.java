@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.function.Consumer;
 
 /** Snapshot events, handled on the event loop's thread. */
@@ -15,8 +15,8 @@ public interface SnapshotEvents {
     void onSnapshotReceived(SnapshotStore.Id id);
 
     /** Sends a message to a member on the regular connection. */
-    void onSaid(int to, Edge edge);
+    void onOutgoingMessage(int to, ControlMessage controlMessage);
 
     /** Passes an event to the listener. */
-    void onNews(Consumer<NodeListener> event);
+    void onListenerEvent(Consumer<NodeListener> event);
 }

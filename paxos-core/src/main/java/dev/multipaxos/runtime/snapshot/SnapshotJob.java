@@ -4,14 +4,14 @@ import dev.multipaxos.runtime.execution.CapturedState;
 import dev.multipaxos.runtime.execution.SnapshotOutput;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.BootstrapConfig;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -26,7 +26,7 @@ public final class SnapshotJob implements Job {
     private static final Logger LOG = NodeLog.of(SnapshotJob.class);
 
     /** Reports that a snapshot is durable. It replaces the log unless it is unverified (on trial). */
-    public record Taken(SnapshotStore.Id id, long writtenMillis, boolean onTrial) implements Mail<SnapshotEvents> {
+    public record Taken(SnapshotStore.Id id, long writtenMillis, boolean onTrial) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
             loop.snapshots().onTaken(this);
@@ -34,7 +34,7 @@ public final class SnapshotJob implements Job {
     }
 
     /** Reports that the unverified snapshot was promoted, and now replaces the log. */
-    record Settled(SnapshotStore.Id id) implements Mail<SnapshotEvents> {
+    record Settled(SnapshotStore.Id id) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
             loop.snapshots().onSettled(id);
@@ -42,7 +42,7 @@ public final class SnapshotJob implements Job {
     }
 
     /** Reports that an attempt has failed without changing any state. */
-    public record Failed(long slot, Throwable why) implements Mail<SnapshotEvents> {
+    public record Failed(long slot, Throwable why) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
             loop.snapshots().onFailed(slot, why);
@@ -50,10 +50,10 @@ public final class SnapshotJob implements Job {
     }
 
     /** The interval at which the thread checks whether the journal has reached the slot of a captured state. */
-    private static final long LOOK_MILLIS = 10;
+    private static final long POLL_MILLIS = 10;
 
     private final int node;
-    private final FoundingRecord founding;
+    private final BootstrapConfig founding;
     private final SnapshotStore store;
     private final Mailbox<? extends SnapshotEvents> mailbox;
     private final TimeSource time;
@@ -68,7 +68,7 @@ public final class SnapshotJob implements Job {
 
     public SnapshotJob(
             int node,
-            FoundingRecord founding,
+            BootstrapConfig founding,
             SnapshotStore store,
             Mailbox<? extends SnapshotEvents> mailbox,
             TimeSource time,
@@ -171,7 +171,7 @@ public final class SnapshotJob implements Job {
         synchronized (lock) {
             while (!finished && settled == null && (captured == null || !isVouchedFor(captured))) {
                 try {
-                    lock.wait(captured == null ? 0 : LOOK_MILLIS);
+                    lock.wait(captured == null ? 0 : POLL_MILLIS);
                 } catch (InterruptedException e) {
                     // The application may have kept this thread from writeTo and interrupted it later.
                 }

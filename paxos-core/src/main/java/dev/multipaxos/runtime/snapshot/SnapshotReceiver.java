@@ -5,8 +5,8 @@ import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -62,11 +62,11 @@ final class SnapshotReceiver {
     private final SnapshotStore store;
     private final int partBytesMax;
     private final LongSupplier executedUpTo;
-    private final TransferHost host;
+    private final TransferContext host;
     private final Map<Integer, Offered> offers = new TreeMap<>(); // Keyed by member.
     private final Map<Avoided, Long> avoided = new HashMap<>(); // Values are the times of the failures.
 
-    private @Nullable Incoming incoming;
+    private @Nullable IncomingSnapshot incoming;
     private boolean installing; // Whether incoming is durable and the state machine is being restored from it.
     private long keptAliveNanos;
     private long executed;
@@ -87,7 +87,7 @@ final class SnapshotReceiver {
             SnapshotStore store,
             int partBytesMax,
             LongSupplier executedUpTo,
-            TransferHost host,
+            TransferContext host,
             long nowNanos) {
         this.self = self;
         this.group = group;
@@ -106,22 +106,22 @@ final class SnapshotReceiver {
      * Handles a member's offer of a snapshot.
      * @param lowestUseful the lowest slot that a snapshot must reach to be useful to this node
      */
-    void onOffer(int from, Edge.SnapshotOffer offer, long lowestUseful, long nowNanos) {
+    void onOffer(int from, ControlMessage.SnapshotOffer offer, long lowestUseful, long nowNanos) {
         SnapshotStore.Id id = TransferJob.id(group, offer.id());
         noticeExecuted(nowNanos);
         if (id.slot() < lowestUseful || id.slot() <= executed || isAvoided(from, id, nowNanos)) {
             return;
         }
         offers.put(from, new Offered(id, nowNanos));
-        boolean isOfHost = store instanceof HostedSnapshots || group == FoundingRecord.CATALOG;
+        boolean isOfHost = store instanceof HostedSnapshots || group == BootstrapConfig.CATALOG;
         boolean isCheap = isOfHost && id.bytes() <= HostedSnapshots.SMALL_BYTES_MAX;
         if (incoming == null && nowNanos >= notBeforeNanos && (isCheap || nowNanos - executedNanos >= STALLED_NANOS)) {
             beginBest(nowNanos);
         }
     }
 
-    void onGone(int from, Edge.SnapshotGone gone, long nowNanos) {
-        Incoming now = incoming;
+    void onGone(int from, ControlMessage.SnapshotGone gone, long nowNanos) {
+        IncomingSnapshot now = incoming;
         offers.remove(from);
         if (now != null && !installing && now.from() == from && now.id().equals(TransferJob.id(group, gone.id()))) {
             if (!change(now, nowNanos)) {
@@ -130,8 +130,8 @@ final class SnapshotReceiver {
         }
     }
 
-    void onChunk(int from, Edge.SnapshotChunk chunk, long nowNanos) {
-        Incoming now = incoming;
+    void onChunk(int from, ControlMessage.SnapshotChunk chunk, long nowNanos) {
+        IncomingSnapshot now = incoming;
         if (now == null || installing) {
             return;
         }
@@ -142,7 +142,7 @@ final class SnapshotReceiver {
                 if (now.isWhole()) {
                     complete(now, nowNanos);
                 } else if (view.tenths() > before) {
-                    host.tell(listener -> listener.snapshotTransferProgress(view));
+                    host.notifyListener(listener -> listener.snapshotTransferProgress(view));
                 }
             }
         } catch (StorageException e) {
@@ -188,7 +188,7 @@ final class SnapshotReceiver {
             retreat(id.slot(), e, nowNanos);
             return;
         }
-        Incoming begun = new Incoming(id, writer, from, partBytesMax, host, nowNanos);
+        IncomingSnapshot begun = new IncomingSnapshot(id, writer, from, partBytesMax, host, nowNanos);
         incoming = begun;
         LOG.info(
                 "node {} is at slot {} and fetches a snapshot of slot {}, {} bytes, from node {}",
@@ -198,7 +198,7 @@ final class SnapshotReceiver {
                 id.bytes(),
                 from);
         SnapshotTransfer view = begun.view(self);
-        host.tell(listener -> listener.snapshotTransferStarted(view));
+        host.notifyListener(listener -> listener.snapshotTransferStarted(view));
         if (begun.isWhole()) { // The snapshot is empty.
             complete(begun, nowNanos);
         } else {
@@ -210,7 +210,7 @@ final class SnapshotReceiver {
      * Switches to another provider, and returns false if there is none. A provider with the same snapshot resumes at
      * the current position.
      */
-    private boolean change(Incoming now, long nowNanos) {
+    private boolean change(IncomingSnapshot now, long nowNanos) {
         for (Map.Entry<Integer, Offered> offer : offers.entrySet()) {
             int other = offer.getKey();
             if (other != now.from()
@@ -221,7 +221,7 @@ final class SnapshotReceiver {
                         self,
                         now.id().slot(),
                         other);
-                now.goOnWith(other, nowNanos);
+                now.resumeWith(other, nowNanos);
                 return true;
             }
         }
@@ -236,8 +236,8 @@ final class SnapshotReceiver {
         return false;
     }
 
-    private void complete(Incoming now, long nowNanos) {
-        if (!now.isRight()) {
+    private void complete(IncomingSnapshot now, long nowNanos) {
+        if (!now.hasValidChecksum()) {
             LOG.warn(
                     "node {} drops the snapshot of slot {} from node {}: its checksum is wrong, so it was"
                             + " corrupted on that node or in transit. It looks for another snapshot",
@@ -268,7 +268,7 @@ final class SnapshotReceiver {
 
     /** Records that the state machine has reached at least this slot. */
     void installed(long slot) {
-        Incoming now = incoming;
+        IncomingSnapshot now = incoming;
         if (now != null && installing && slot >= now.id().slot()) {
             incoming = null;
             installing = false;
@@ -279,7 +279,7 @@ final class SnapshotReceiver {
 
     /** Records that a snapshot was not restored. */
     void notInstalled(SnapshotStore.Id id, long nowNanos) {
-        Incoming now = incoming;
+        IncomingSnapshot now = incoming;
         if (now != null && installing && now.id().equals(id)) {
             incoming = null;
             installing = false;
@@ -291,7 +291,7 @@ final class SnapshotReceiver {
         }
     }
 
-    private void avoid(Incoming now, long nowNanos) {
+    private void avoid(IncomingSnapshot now, long nowNanos) {
         if (avoided.size() >= AVOIDED_MAX) {
             avoided.clear();
         }
@@ -299,7 +299,7 @@ final class SnapshotReceiver {
         offers.remove(now.from());
     }
 
-    private void abandon(Incoming now, String why) {
+    private void abandon(IncomingSnapshot now, String why) {
         incoming = null;
         now.close();
         LOG.info(
@@ -313,15 +313,15 @@ final class SnapshotReceiver {
         ended(now, false);
     }
 
-    private void ended(Incoming now, boolean whole) {
+    private void ended(IncomingSnapshot now, boolean whole) {
         SnapshotTransfer view = now.view(self);
         if (whole) {
             LOG.info("node {} has received the snapshot of slot {} from node {}", self, view.slot(), view.from());
         }
-        host.tell(listener -> listener.snapshotTransferEnded(view, whole));
+        host.notifyListener(listener -> listener.snapshotTransferEnded(view, whole));
     }
 
-    private void failed(Incoming now, StorageException why, long nowNanos) {
+    private void failed(IncomingSnapshot now, StorageException why, long nowNanos) {
         abandon(now, "it cannot be written");
         retreat(now.id().slot(), why, nowNanos);
     }
@@ -346,7 +346,7 @@ final class SnapshotReceiver {
     /** Repeats requests, switches to another provider or abandons the transfer, whichever is due. */
     void step(long nowNanos) {
         noticeExecuted(nowNanos);
-        Incoming now = incoming;
+        IncomingSnapshot now = incoming;
         if (now == null) {
             return;
         }
@@ -372,7 +372,7 @@ final class SnapshotReceiver {
 
     /** {@return when {@link #step} is next due; {@link Long#MAX_VALUE} if never} */
     long dueNanos() {
-        Incoming now = incoming;
+        IncomingSnapshot now = incoming;
         if (now == null) {
             return Long.MAX_VALUE;
         }

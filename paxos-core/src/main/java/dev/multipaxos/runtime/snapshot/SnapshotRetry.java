@@ -26,7 +26,7 @@ final class SnapshotRetry {
     private final int group;
     private final SnapshotStore store;
     private final LongSupplier executedUpTo;
-    private final TransferHost host;
+    private final TransferContext host;
     private long dueNanos;
     private int failures;
     private long offered; // The slot of the last snapshot that became readable. It may fail again until it is restored.
@@ -37,7 +37,7 @@ final class SnapshotRetry {
      * @param executedUpTo supplies the last slot that the state machine has executed
      */
     SnapshotRetry(
-            int self, int group, SnapshotStore store, LongSupplier executedUpTo, TransferHost host, long nowNanos) {
+            int self, int group, SnapshotStore store, LongSupplier executedUpTo, TransferContext host, long nowNanos) {
         this.self = self;
         this.group = group;
         this.store = store;

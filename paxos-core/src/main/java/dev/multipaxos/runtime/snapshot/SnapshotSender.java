@@ -4,8 +4,8 @@ import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.Edge.SnapshotId;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.ControlMessage.SnapshotId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -39,7 +39,7 @@ final class SnapshotSender {
     private static final class Sending {
         private final int to;
         private final SnapshotStore.Id id;
-        private final ArrayDeque<Edge.SnapshotRequest> asked = new ArrayDeque<>();
+        private final ArrayDeque<ControlMessage.SnapshotRequest> asked = new ArrayDeque<>();
         private SnapshotStore.@Nullable Reader reader; // Null once the snapshot is no longer being read.
         private long heardNanos;
         private long pausedUntilNanos;
@@ -71,7 +71,7 @@ final class SnapshotSender {
     private final int self;
     private final int group;
     private final SnapshotStore store;
-    private final TransferHost host;
+    private final TransferContext host;
     private final Throttle throttle;
     private final int partBytesMax;
     private final Map<Integer, Sending> sendings = new TreeMap<>(); // Keyed by receiver.
@@ -91,7 +91,7 @@ final class SnapshotSender {
             Throttle throttle,
             long bytesPerSecond,
             int frameBytesMax,
-            TransferHost host) {
+            TransferContext host) {
         this.self = self;
         this.group = group;
         this.store = store;
@@ -142,7 +142,7 @@ final class SnapshotSender {
     }
 
     private void offer(int to, SnapshotStore.Id id) {
-        host.say(to, new Edge.SnapshotOffer(TransferJob.named(id)));
+        host.sendMessage(to, new ControlMessage.SnapshotOffer(TransferJob.named(id)));
     }
 
     /** Records that a member is reading the log from this slot on, and no longer needs earlier slots. */
@@ -156,14 +156,14 @@ final class SnapshotSender {
         }
     }
 
-    void onRequest(int from, Edge.SnapshotRequest request, long nowNanos) {
+    void onRequest(int from, ControlMessage.SnapshotRequest request, long nowNanos) {
         SnapshotId name = request.id();
         SnapshotStore.Id id = TransferJob.id(group, name);
         Sending sending = sendings.get(from);
         if (sending == null || !sending.id.equals(id) || sending.reader == null) {
             SnapshotStore.Reader reader = open(id);
             if (reader == null) {
-                host.say(from, new Edge.SnapshotGone(name));
+                host.sendMessage(from, new ControlMessage.SnapshotGone(name));
                 return;
             }
             if (sending != null) {
@@ -203,7 +203,7 @@ final class SnapshotSender {
                 sending.id.bytes(),
                 sending.to);
         SnapshotTransfer view = sending.view(self);
-        host.tell(listener -> listener.snapshotTransferStarted(view));
+        host.notifyListener(listener -> listener.snapshotTransferStarted(view));
     }
 
     private void giveUp(Sending sending) {
@@ -224,7 +224,7 @@ final class SnapshotSender {
                 sending.to,
                 whole ? "" : ", which no longer requests it");
         SnapshotTransfer view = sending.view(self);
-        host.tell(listener -> listener.snapshotTransferEnded(view, whole));
+        host.notifyListener(listener -> listener.snapshotTransferEnded(view, whole));
     }
 
     // ---- timers
@@ -268,18 +268,19 @@ final class SnapshotSender {
 
     private void serve(Sending sending, long nowNanos) {
         SnapshotStore.Reader reader = sending.reader;
-        Edge.SnapshotRequest request = sending.asked.element();
+        ControlMessage.SnapshotRequest request = sending.asked.element();
         if (reader == null) {
             sending.asked.clear(); // The receiver is already reading the log.
             return;
         }
-        Edge.SnapshotChunk part;
+        ControlMessage.SnapshotChunk part;
         try {
             int most = Math.min(request.maxBytes(), partBytesMax);
-            part = new Edge.SnapshotChunk(request.id(), request.offset(), reader.read(request.offset(), most));
+            part = new ControlMessage.SnapshotChunk(
+                    request.id(), request.offset(), reader.read(request.offset(), most));
         } catch (StorageException e) {
             damaged(sending.id, e);
-            host.say(sending.to, new Edge.SnapshotGone(request.id()));
+            host.sendMessage(sending.to, new ControlMessage.SnapshotGone(request.id()));
             sending.asked.clear();
             sending.close();
             return;
@@ -302,7 +303,7 @@ final class SnapshotSender {
         if (sending.sent == sending.id.bytes() && !sending.over) {
             ended(sending, true);
         } else if (view.tenths() > before) {
-            host.tell(listener -> listener.snapshotTransferProgress(view));
+            host.notifyListener(listener -> listener.snapshotTransferProgress(view));
         }
     }
 

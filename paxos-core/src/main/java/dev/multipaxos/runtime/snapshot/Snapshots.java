@@ -6,10 +6,10 @@ import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.journal.JournalWriter;
-import dev.multipaxos.runtime.loop.Ending;
+import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.SnapshotPart;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  *
  * <p>Only an actual restore shows whether the application's {@code restore} can read the output of its {@code writeTo}.
  * A new snapshot is therefore unverified (on trial) at first. The previous snapshot and the log after it are kept until
- * a restart has restored the new snapshot, or until they use too much disk space ({@link Trial}).
+ * a restart has restored the new snapshot, or until they use too much disk space ({@link SnapshotVerification}).
  */
 public final class Snapshots {
 
@@ -54,16 +54,17 @@ public final class Snapshots {
     private final JournalWriter journal;
     private final JournalTrim trim;
     private final Repair repair;
-    private final Trial trial;
-    private final Consumer<Consumer<NodeListener>> tell;
+    private final SnapshotVerification snapshotVerification;
+    private final Consumer<Consumer<NodeListener>> notifier;
 
     private final List<SnapshotCall> asked = new ArrayList<>(); // Calls that wait for the next snapshot to begin.
     private final List<SnapshotCall> served = new ArrayList<>(); // Calls that wait for the snapshot in progress.
     private boolean taking; // Whether a snapshot is being taken or promoted.
     private boolean isPartial; // Whether the state machine left a part of its snapshot unread, and may lack state.
     private boolean wanted; // Whether a member needs the snapshot in progress.
-    private boolean roomDue; // Whether a snapshot is due to free disk space.
-    private boolean borrowing; // Whether this node is a witness that waits for a member's snapshot to cover its log.
+    private boolean isDueForSpace; // Whether a snapshot is due to free disk space.
+    private boolean
+            awaitsMemberSnapshot; // Whether this node is a witness that waits for a member's snapshot to cover its log.
     private long begunPosition; // The journal position when the last attempt began.
     private volatile View view;
     private Supplier<EncryptionStatus> encryption = () -> EncryptionStatus.NONE;
@@ -72,39 +73,40 @@ public final class Snapshots {
      * Creates the scheduler.
      * @param self this node's id
      * @param retention determines when snapshots are taken
-     * @param past the state found at startup
+     * @param initialSnapshotState the state found at startup
      * @param apply captures the state
      * @param job writes the snapshots
      * @param journal provides the journal position
      * @param trim truncates the journal that a snapshot covers
-     * @param tell notifies the listener
+     * @param notifier notifies the listener
      */
     public Snapshots(
             int self,
             Retention retention,
-            Past past,
+            InitialSnapshotState initialSnapshotState,
             Applier apply,
             SnapshotJob job,
             JournalWriter journal,
             JournalTrim trim,
-            Consumer<Consumer<NodeListener>> tell) {
+            Consumer<Consumer<NodeListener>> notifier) {
         this.retention = retention;
         this.apply = apply;
         this.job = job;
         this.journal = journal;
         this.trim = trim;
-        this.tell = tell;
-        View found = past.snapshot();
+        this.notifier = notifier;
+        View found = initialSnapshotState.snapshot();
         this.view = found;
         this.isPartial = found.unreadBytes() > 0;
         boolean isNeeded = journal.installedAtStart() >= found.slot();
-        trim.begin(isPartial ? job.endTrial(isNeeded, past.trimmedUpTo()) : found.slot());
-        this.begunPosition = journal.position() - past.journalBytes();
-        this.repair = new Repair(past, apply, trim);
+        trim.begin(isPartial ? job.endTrial(isNeeded, initialSnapshotState.trimmedUpTo()) : found.slot());
+        this.begunPosition = journal.position() - initialSnapshotState.journalBytes();
+        this.repair = new Repair(initialSnapshotState, apply, trim);
         boolean mayFallBack = !repair.isDue() && !repair.isRebuilding();
         boolean proved = found.slot() > 0 && !isPartial && !job.hasDismissed();
         job.follow(journal::vouchedUpTo);
-        this.trial = new Trial(self, retention, mayFallBack, proved, job.hasFailed(), begunPosition);
+        this.snapshotVerification =
+                new SnapshotVerification(self, retention, mayFallBack, proved, job.hasFailed(), begunPosition);
     }
 
     /** Sets the source that reports whether files under old keys remain. It is called before the loop runs. */
@@ -115,15 +117,15 @@ public final class Snapshots {
     /** Starts a snapshot if one is due. Called every few ticks. */
     public void sweep() {
         trim.sweep();
-        trial.endIfLong(journal.position());
+        snapshotVerification.endIfLong(journal.position());
         settle();
         if (repair.sweep(taking)) {
             begin();
         }
         long every = retention.snapshotEveryBytes();
         boolean isLong = every > 0 && journal.position() - begunPosition >= every;
-        if (!taking && (isLong || roomDue) && !repair.isRebuilding()) {
-            roomDue = false;
+        if (!taking && (isLong || isDueForSpace) && !repair.isRebuilding()) {
+            isDueForSpace = false;
             begin();
         }
     }
@@ -132,7 +134,7 @@ public final class Snapshots {
      * Promotes the unverified snapshot once the verification period has ended. If that fails, a new snapshot is taken.
      */
     private void settle() {
-        SnapshotStore.Id id = taking ? null : trial.takeOver();
+        SnapshotStore.Id id = taking ? null : snapshotVerification.takeSnapshotToPromote();
         if (id != null) {
             taking = true;
             repair.begin();
@@ -141,7 +143,7 @@ public final class Snapshots {
     }
 
     void onSettled(SnapshotStore.Id id) {
-        trim.counts(id.slot(), begunPosition);
+        trim.coveredBySnapshot(id.slot(), begunPosition);
         succeeded();
     }
 
@@ -191,20 +193,20 @@ public final class Snapshots {
         if (encryption.get().isRotationFinished()) {
             return true;
         }
-        if (!isPartial && (evenIfUnproved || trial.isProved())) {
-            trial.endForKeyRotation();
+        if (!isPartial && (evenIfUnproved || snapshotVerification.isProved())) {
+            snapshotVerification.endForKeyRotation();
         }
-        if (!trial.isOn()) {
+        if (!snapshotVerification.isOn()) {
             trim.roll();
         }
-        return !trial.isOn();
+        return !snapshotVerification.isOn();
     }
 
     /** A witness takes no snapshots. It trims up to the snapshot that it keeps, and asks the leader for a newer one. */
     private void retireOldKeysAsWitness(SnapshotCall call) {
         trim.roll();
         trim.trim();
-        borrowing |= apply.executedUpTo() > view.slot();
+        awaitsMemberSnapshot |= apply.executedUpTo() > view.slot();
         call.succeed(view.slot());
     }
 
@@ -224,7 +226,7 @@ public final class Snapshots {
      */
     void want(boolean again) {
         if (!taking && !repair.isRebuilding()) {
-            trial.end();
+            snapshotVerification.end();
             wanted = true;
             if (again) {
                 repair.begin();
@@ -236,14 +238,14 @@ public final class Snapshots {
     /** Handles corruption of the journal below a position. */
     public void onJournalDamaged(long upTo) {
         if (repair.onJournalDamaged(upTo)) {
-            trial.end();
+            snapshotVerification.end();
         }
     }
 
     /** Handles the loss of the snapshot of this slot. */
     public void onSnapshotDamaged(long slot) {
         if (repair.onSnapshotDamaged(slot)) {
-            trial.end();
+            snapshotVerification.end();
         }
     }
 
@@ -251,34 +253,34 @@ public final class Snapshots {
      * Handles a change in whether disk space is low. A full disk accepts no values, so its journal does not grow, and
      * no other trigger would make the node truncate it.
      */
-    public void onRoom(boolean tight) {
-        trim.onRoom(tight);
-        roomDue = tight && retention.snapshotEveryBytes() > 0 && !taking;
+    public void onDiskSpace(boolean tight) {
+        trim.onDiskSpace(tight);
+        isDueForSpace = tight && retention.snapshotEveryBytes() > 0 && !taking;
         if (tight) {
-            trial.endForRoom();
+            snapshotVerification.endForLowSpace();
         }
     }
 
     /** {@return the slot that the snapshot which this node awaits from a member must reach; 0 if it awaits none} */
     public long missing() {
-        return borrowing ? view.slot() + 1 : 0;
+        return awaitsMemberSnapshot ? view.slot() + 1 : 0;
     }
 
     private void begin() {
         if (apply.isWitness()) {
-            borrowing = true;
+            awaitsMemberSnapshot = true;
             return;
         }
         taking = true;
         begunPosition = journal.position();
         served.addAll(asked);
         asked.clear();
-        if (isPartial && trial.isOn()) { // The log is complete, but this state may not be.
+        if (isPartial && snapshotVerification.isOn()) { // The log is complete, but this state may not be.
             served.forEach(call -> call.succeed(apply.shownUpTo()));
             succeeded();
             return;
         }
-        job.putOnTrial(trial.isOn());
+        job.putOnTrial(snapshotVerification.isOn());
         if (served.isEmpty() && !wanted && apply.isDurable()) {
             apply.askStored(); // The store covers the log as a snapshot does.
             return;
@@ -307,11 +309,11 @@ public final class Snapshots {
         }
         trim.taken(id.bytes());
         if (taken.onTrial()) {
-            trial.begin(id);
+            snapshotVerification.begin(id);
         } else {
-            trim.counts(id.slot(), begunPosition);
+            trim.coveredBySnapshot(id.slot(), begunPosition);
         }
-        tell.accept(listener -> listener.snapshotTaken(id.slot(), id.bytes()));
+        notifier.accept(listener -> listener.snapshotTaken(id.slot(), id.bytes()));
         served.forEach(call -> call.succeed(id.slot()));
         succeeded();
     }
@@ -325,7 +327,7 @@ public final class Snapshots {
 
     /** Records that the state machine's own store covers the slots up to this one. */
     public void onStored(long slot) {
-        trial.stored(begunPosition);
+        snapshotVerification.stored(begunPosition);
         trim.stored(slot, begunPosition);
         succeeded();
     }
@@ -348,20 +350,20 @@ public final class Snapshots {
             repair.installed(installed.slot());
             trim.installed(installed.slot());
             isPartial = installed.unreadBytes() > 0;
-            trial.restored(!isPartial, begunPosition);
+            snapshotVerification.restored(!isPartial, begunPosition);
         }
         trim.trim();
-        tell.accept(listener -> listener.snapshotInstalled(installed.slot()));
+        notifier.accept(listener -> listener.snapshotInstalled(installed.slot()));
     }
 
     /** Records that this witness has stored a member's snapshot, which covers the log up to its slot. */
     public void onKept(View kept) {
-        borrowing = false;
+        awaitsMemberSnapshot = false;
         view = kept;
-        trim.counts(kept.slot(), begunPosition);
+        trim.coveredBySnapshot(kept.slot(), begunPosition);
         begunPosition = journal.position();
         repair.succeeded();
-        tell.accept(listener -> listener.snapshotKept(kept.slot()));
+        notifier.accept(listener -> listener.snapshotKept(kept.slot()));
     }
 
     /**
@@ -385,9 +387,9 @@ public final class Snapshots {
     }
 
     /** Fails all waiting calls because the node is stopping. */
-    public void failAll(Ending ending) {
-        served.forEach(call -> call.fail(ending.exception(false)));
-        asked.forEach(call -> call.fail(ending.exception(false)));
+    public void failAll(StopReason stopReason) {
+        served.forEach(call -> call.fail(stopReason.exception(false)));
+        asked.forEach(call -> call.fail(stopReason.exception(false)));
         served.clear();
         asked.clear();
     }

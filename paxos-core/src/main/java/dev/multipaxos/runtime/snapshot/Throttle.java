@@ -12,13 +12,13 @@ public final class Throttle {
     private static final double NANOS_PER_SECOND = 1_000_000_000;
 
     private final double bytesPerSecond;
-    private double room; // In bytes; may be negative.
+    private double tokens; // In bytes; may be negative.
     private long filledNanos;
 
     /** Creates a throttle with a full bucket. */
     public Throttle(long bytesPerSecond, long nowNanos) {
         this.bytesPerSecond = bytesPerSecond;
-        this.room = burst();
+        this.tokens = burst();
         this.filledNanos = nowNanos;
     }
 
@@ -27,24 +27,24 @@ public final class Throttle {
     }
 
     private void fill(long nowNanos) {
-        room = Math.min(burst(), room + (nowNanos - filledNanos) / NANOS_PER_SECOND * bytesPerSecond);
+        tokens = Math.min(burst(), tokens + (nowNanos - filledNanos) / NANOS_PER_SECOND * bytesPerSecond);
         filledNanos = nowNanos;
     }
 
     /** {@return whether a chunk of any size may be sent now} */
     boolean isOpen(long nowNanos) {
         fill(nowNanos);
-        return room > 0;
+        return tokens > 0;
     }
 
     /** Records that bytes were sent. */
     void take(int bytes) {
-        room -= bytes;
+        tokens -= bytes;
     }
 
     /** {@return when the next chunk may be sent} */
     long opensNanos(long nowNanos) {
         fill(nowNanos);
-        return room > 0 ? nowNanos : nowNanos + 1 + (long) (-room / bytesPerSecond * NANOS_PER_SECOND);
+        return tokens > 0 ? nowNanos : nowNanos + 1 + (long) (-tokens / bytesPerSecond * NANOS_PER_SECOND);
     }
 }

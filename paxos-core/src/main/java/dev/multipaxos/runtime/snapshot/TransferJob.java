@@ -5,16 +5,16 @@ import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.PeerCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.PeerCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,23 +33,23 @@ public final class TransferJob implements Job, LogReader.Transfers {
     }
 
     /** A message to send on the regular connection. */
-    record Said(int to, Edge edge) implements Mail<SnapshotEvents> {
+    record OutgoingTransferMessage(int to, ControlMessage controlMessage) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
-            loop.onSaid(to, edge);
+            loop.onOutgoingMessage(to, controlMessage);
         }
     }
 
     /** An event for the listener. */
-    record News(Consumer<NodeListener> event) implements Mail<SnapshotEvents> {
+    record TransferListenerEvent(Consumer<NodeListener> event) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
-            loop.onNews(event);
+            loop.onListenerEvent(event);
         }
     }
 
     /** A snapshot has become durable, or readable again, and must be restored. */
-    record Received(SnapshotStore.Id id) implements Mail<SnapshotEvents> {
+    record Received(SnapshotStore.Id id) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
             loop.onSnapshotReceived(id);
@@ -57,7 +57,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
     }
 
     /** A member needs a snapshot, and there is none. */
-    record Wanted(boolean again) implements Mail<SnapshotEvents> {
+    record Wanted(boolean again) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
             loop.snapshots().want(again);
@@ -76,7 +76,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
     private final SnapshotSender sender;
     private final SnapshotReceiver receiver;
     private final SnapshotRetry retry;
-    private final SnapshotCopies copies;
+    private final SnapshotExporter copies;
     private final ArrayDeque<Task> queue = new ArrayDeque<>(); // guarded by itself
     private boolean finished; // guarded by queue
     private volatile List<SnapshotTransfer> view = List.of();
@@ -106,10 +106,10 @@ public final class TransferJob implements Job, LogReader.Transfers {
         long rate = settings.retention().transferBytesPerSecond();
         long now = time.nanoTime();
         SnapshotStore store = settings.storage().snapshots();
-        TransferHost host = new Host();
+        TransferContext host = new Host();
         Throttle throttle = store instanceof HostedSnapshots hosted ? hosted.throttle() : new Throttle(rate, now);
         sender = new SnapshotSender(node, group, store, throttle, rate, partBytesMax, host);
-        copies = new SnapshotCopies(
+        copies = new SnapshotExporter(
                 group,
                 store,
                 throttle,
@@ -118,14 +118,14 @@ public final class TransferJob implements Job, LogReader.Transfers {
         retry = new SnapshotRetry(node, group, store, covered, host, now);
     }
 
-    private final class Host implements TransferHost {
+    private final class Host implements TransferContext {
         @Override
-        public void say(int to, Edge edge) {
-            mailbox.add(new Said(to, edge));
+        public void sendMessage(int to, ControlMessage controlMessage) {
+            mailbox.add(new OutgoingTransferMessage(to, controlMessage));
         }
 
         @Override
-        public boolean sendBulk(int to, Edge.SnapshotChunk chunk) {
+        public boolean sendBulk(int to, ControlMessage.SnapshotChunk chunk) {
             return transport.sendBulk(
                     to, PeerCodec.head(identity.envelope(to, storage.position()), chunk), PeerCodec.body(chunk));
         }
@@ -144,26 +144,26 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
 
         @Override
-        public void tell(Consumer<NodeListener> event) {
-            mailbox.add(new News(event));
+        public void notifyListener(Consumer<NodeListener> event) {
+            mailbox.add(new TransferListenerEvent(event));
         }
     }
 
     // ---- incoming messages; any thread
 
-    public void onOffer(int from, Edge.SnapshotOffer offer, long lowestUseful) {
+    public void onOffer(int from, ControlMessage.SnapshotOffer offer, long lowestUseful) {
         offer(now -> receiver.onOffer(from, offer, lowestUseful, now));
     }
 
-    public void onChunk(int from, Edge.SnapshotChunk chunk) {
+    public void onChunk(int from, ControlMessage.SnapshotChunk chunk) {
         offer(now -> receiver.onChunk(from, chunk, now));
     }
 
-    public void onGone(int from, Edge.SnapshotGone gone) {
+    public void onGone(int from, ControlMessage.SnapshotGone gone) {
         offer(now -> receiver.onGone(from, gone, now));
     }
 
-    public void onRequest(int from, Edge.SnapshotRequest request) {
+    public void onRequest(int from, ControlMessage.SnapshotRequest request) {
         offer(now -> sender.onRequest(from, request, now));
     }
 
@@ -319,12 +319,12 @@ public final class TransferJob implements Job, LogReader.Transfers {
     // ---- snapshot ids
 
     /** {@return the wire form of a snapshot id} */
-    static Edge.SnapshotId named(SnapshotStore.Id id) {
-        return new Edge.SnapshotId(id.slot(), id.bytes(), id.checksum());
+    static ControlMessage.SnapshotId named(SnapshotStore.Id id) {
+        return new ControlMessage.SnapshotId(id.slot(), id.bytes(), id.checksum());
     }
 
     /** {@return the store's id for a wire id in a group} */
-    static SnapshotStore.Id id(int group, Edge.SnapshotId name) {
+    static SnapshotStore.Id id(int group, ControlMessage.SnapshotId name) {
         return new SnapshotStore.Id(group, name.slot(), name.bytes(), name.checksum());
     }
 }

@@ -15,8 +15,8 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.Garbage;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.Room;
-import dev.multipaxos.runtime.loop.StampClock;
+import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import java.lang.ref.WeakReference;
@@ -30,9 +30,9 @@ class BatcherTest {
 
     private static final int BATCH_BYTES = 2_000;
 
-    private final Room room = new Room(100, 1 << 20);
-    private final Batcher batcher =
-            new Batcher(BATCH_BYTES, room, new StampClock(() -> 77, () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}));
+    private final RequestBudget requestBudget = new RequestBudget(100, 1 << 20);
+    private final Batcher batcher = new Batcher(
+            BATCH_BYTES, requestBudget, new LogClock(() -> 77, () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}));
     private final Disk disk = new Disk();
     private final List<Value> executed = new ArrayList<>();
     private final Driver driver = new Driver(
@@ -57,8 +57,8 @@ class BatcherTest {
     }
 
     private ProposeCall<Bytes> call() {
-        assertThat(room.enter(1, 10)).isTrue();
-        return new ProposeCall<>(room, Bytes.wrap(new byte[10]), Codec.bytes(), Long.MAX_VALUE);
+        assertThat(requestBudget.enter(1, 10)).isTrue();
+        return new ProposeCall<>(requestBudget, Bytes.wrap(new byte[10]), Codec.bytes(), Long.MAX_VALUE);
     }
 
     /** Runs one turn of the event loop. The fsync that it requests stays pending. */
@@ -101,7 +101,7 @@ class BatcherTest {
         }
         turn();
         assertThat(driver.replica().slotsInFlight()).isGreaterThan(Batcher.SLOTS_IN_FLIGHT);
-        while (batcher.propose(driver, 0) || disk.behind()) {
+        while (batcher.propose(driver, 0) || disk.hasPendingSync()) {
             driver.endTurn();
             disk.settle();
         }
@@ -144,7 +144,7 @@ class BatcherTest {
         disk.settle();
         assertThat(executed).isEmpty();
         assertThat(call.submissions()).isZero();
-        assertThat(room.count()).isZero();
+        assertThat(requestBudget.count()).isZero();
     }
 
     @Test
@@ -162,14 +162,14 @@ class BatcherTest {
             }
         };
         Bytes commands = Commands.encode(List.of(command(10), command(10)));
-        assertThat(room.enter(2, commands.length())).isTrue();
+        assertThat(requestBudget.enter(2, commands.length())).isTrue();
         batcher.add(commands, 2, origin);
         turn();
-        assertThat(room.count()).isZero();
-        assertThat(room.enter(2, commands.length())).isTrue();
+        assertThat(requestBudget.count()).isZero();
+        assertThat(requestBudget.enter(2, commands.length())).isTrue();
         batcher.add(commands, 2, origin);
         batcher.clear();
-        assertThat(room.count()).isZero();
+        assertThat(requestBudget.count()).isZero();
         assertThat(told).containsExactly("proposed " + commands.length(), "dropped " + commands.length());
     }
 
@@ -186,12 +186,12 @@ class BatcherTest {
             }
         };
         Bytes commands = Commands.encode(List.of(command(10), command(10)));
-        assertThat(room.enter(2, commands.length())).isTrue();
+        assertThat(requestBudget.enter(2, commands.length())).isTrue();
         batcher.add(commands, 2, origin);
         batcher.add(command(10), null);
         batcher.shed();
         assertThat(dropped).containsExactly(commands.length());
-        assertThat(room.count()).isZero();
+        assertThat(requestBudget.count()).isZero();
         turn();
         disk.settle();
         assertThat(executedCounts()).containsExactly(1);
@@ -220,12 +220,12 @@ class BatcherTest {
             wanted = ticket;
         }
 
-        boolean behind() {
+        boolean hasPendingSync() {
             return done < wanted;
         }
 
         void settle() {
-            while (behind()) {
+            while (hasPendingSync()) {
                 done = wanted;
                 driver.durable(done);
                 driver.endTurn();
@@ -260,9 +260,9 @@ class BatcherTest {
     }
 
     private WeakReference<byte[]> addExpiring() {
-        assertThat(room.enter(1, 10)).isTrue();
+        assertThat(requestBudget.enter(1, 10)).isTrue();
         byte[] payload = new byte[10];
-        ProposeCall<Bytes> call = new ProposeCall<>(room, Bytes.wrap(payload), Codec.bytes(), 1);
+        ProposeCall<Bytes> call = new ProposeCall<>(requestBudget, Bytes.wrap(payload), Codec.bytes(), 1);
         batcher.add(new Command(Command.Kind.APPLY, 5, ++sequence, 1, call.payload()), call);
         call.expire();
         return new WeakReference<>(payload);
@@ -343,7 +343,9 @@ class BatcherTest {
         long[] millis = {1_700_000_000_000L};
         long[] timer = {millis[0] + 10};
         Batcher timed = new Batcher(
-                BATCH_BYTES, room, new StampClock(() -> millis[0], () -> millis[0], () -> 0, () -> timer[0], () -> {}));
+                BATCH_BYTES,
+                requestBudget,
+                new LogClock(() -> millis[0], () -> millis[0], () -> 0, () -> timer[0], () -> {}));
         assertThat(timed.propose(driver, -20_000_000)).isFalse();
         millis[0] += 10;
         assertThat(timed.propose(driver, -10_000_000)).isTrue();
@@ -369,7 +371,9 @@ class BatcherTest {
         long begun = 1_700_000_000_000L;
         long[] wall = {begun};
         Batcher timed = new Batcher(
-                BATCH_BYTES, room, new StampClock(() -> wall[0], () -> 0, () -> begun, () -> Long.MAX_VALUE, () -> {}));
+                BATCH_BYTES,
+                requestBudget,
+                new LogClock(() -> wall[0], () -> 0, () -> begun, () -> Long.MAX_VALUE, () -> {}));
         wall[0] += 3_600_000;
         assertThat(timed.propose(driver, 10_000_000)).isFalse();
         timed.onOpenSessions(List.of(7L, 8L));
@@ -381,7 +385,7 @@ class BatcherTest {
             disk.settle();
         }
         assertThat(executedCounts()).containsExactly(2, 1, 1);
-        assertThat(stamp(1)).isEqualTo(begun + StampClock.NEAR_MILLIS);
+        assertThat(stamp(1)).isEqualTo(begun + LogClock.NEAR_MILLIS);
         assertThat(stamp(2)).isGreaterThan(stamp(1));
     }
 
@@ -389,7 +393,9 @@ class BatcherTest {
     void the_batch_that_refreshes_all_sessions_adopts_a_clock_that_is_set_for_the_first_time() {
         long[] wall = {0};
         Batcher timed = new Batcher(
-                BATCH_BYTES, room, new StampClock(() -> wall[0], () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}));
+                BATCH_BYTES,
+                requestBudget,
+                new LogClock(() -> wall[0], () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}));
         wall[0] = 1_700_000_000_000L;
         timed.onOpenSessions(List.of(7L));
         assertThat(timed.propose(driver, 10_000_000)).isTrue();

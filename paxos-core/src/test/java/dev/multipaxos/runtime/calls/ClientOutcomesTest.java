@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.ClientOutcomes.ClientLost;
 import dev.multipaxos.runtime.calls.ClientOutcomes.ClientReply;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.wire.Allocation;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -38,7 +38,7 @@ class ClientOutcomesTest {
         clients.watch(5, CONNECTION);
         answer(1, 300);
         answer(2, 300);
-        List<Mail<? super CallEvents>> mail = mailbox.drain();
+        List<LoopEvent<? super CallEvents>> mail = mailbox.drain();
         assertThat(mail).hasSize(2);
         assertThat(mail.get(0)).isInstanceOf(ClientReply.class);
         assertThat(mail.get(1)).isEqualTo(new ClientLost(CONNECTION));
@@ -63,9 +63,11 @@ class ClientOutcomesTest {
         answerAnother(6, 60);
         assertThat(mailbox.drain())
                 .satisfiesExactly(
-                        mail -> assertThat(((ClientReply) mail).connection()).isEqualTo(11),
-                        mail -> assertThat(mail).isEqualTo(new ClientLost(CONNECTION)),
-                        mail -> assertThat(((ClientReply) mail).connection()).isEqualTo(10));
+                        loopEvent -> assertThat(((ClientReply) loopEvent).connection())
+                                .isEqualTo(11),
+                        loopEvent -> assertThat(loopEvent).isEqualTo(new ClientLost(CONNECTION)),
+                        loopEvent -> assertThat(((ClientReply) loopEvent).connection())
+                                .isEqualTo(10));
         assertThat(mailbox.bytes()).isLessThan(150);
     }
 
@@ -76,7 +78,7 @@ class ClientOutcomesTest {
         clients.forget(CONNECTION);
         answer(1, 10);
         assertThat(mailbox.drain())
-                .extracting(mail -> ((ClientReply) mail).connection())
+                .extracting(loopEvent -> ((ClientReply) loopEvent).connection())
                 .containsExactly(10L);
     }
 

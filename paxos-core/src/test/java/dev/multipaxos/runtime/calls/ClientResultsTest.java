@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.ClientOutcomes.ClientReply;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.session.ClientSession;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage.Result;
-import dev.multipaxos.wire.ClientMessage.Results;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage.Result;
+import dev.multipaxos.wire.client.ClientMessage.Results;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -41,8 +41,8 @@ class ClientResultsTest {
     private List<Results> flushed() throws IOException {
         outcomes.flush();
         List<Results> frames = new ArrayList<>();
-        for (Mail<? super CallEvents> mail : mailbox.drain()) {
-            ClientReply reply = (ClientReply) mail;
+        for (LoopEvent<? super CallEvents> loopEvent : mailbox.drain()) {
+            ClientReply reply = (ClientReply) loopEvent;
             ByteArrayOutputStream frame = new ByteArrayOutputStream();
             frame.write(reply.head().toArray());
             frame.write(reply.body().toArray());
@@ -106,7 +106,7 @@ class ClientResultsTest {
         answer(SESSION, 2, 0);
         outcomes.flush();
         assertThat(mailbox.drain())
-                .extracting(mail -> ((ClientReply) mail).connection())
+                .extracting(loopEvent -> ((ClientReply) loopEvent).connection())
                 .containsExactly(9L, 10L);
     }
 }

@@ -7,11 +7,11 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.Garbage;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.session.ClientSession;
-import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.client.ClientMessage;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,11 +30,11 @@ class PendingProposalsTest {
     private final PendingProposals proposals =
             new PendingProposals(session, () -> 1, RETRY_NANOS, SessionRules.STANDARD, 0);
     private final ProposalOutcomes outcomes = new ProposalOutcomes(session, mailbox);
-    private final Room room = new Room(100, 1_000);
-    private final Elsewhere leader = new Elsewhere();
+    private final RequestBudget requestBudget = new RequestBudget(100, 1_000);
+    private final SilentLeader leader = new SilentLeader();
 
     /** A leader that accepts every command and never responds. */
-    private static final class Elsewhere implements PendingProposals.Target {
+    private static final class SilentLeader implements PendingProposals.Target {
         private final List<Command> taken = new ArrayList<>();
         private long nowNanos;
 
@@ -64,8 +64,8 @@ class PendingProposalsTest {
      */
     @Test
     void retries_to_a_slow_leader_back_off() {
-        assertThat(room.enter(1, 1)).isTrue();
-        proposals.add(new ProposeCall<>(room, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE));
+        assertThat(requestBudget.enter(1, 1)).isTrue();
+        proposals.add(new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE));
         openSession();
 
         wait(0, 100);
@@ -79,8 +79,8 @@ class PendingProposalsTest {
      */
     @Test
     void requests_to_open_a_session_on_a_slow_leader_back_off() {
-        assertThat(room.enter(1, 1)).isTrue();
-        proposals.add(new ProposeCall<>(room, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE));
+        assertThat(requestBudget.enter(1, 1)).isTrue();
+        proposals.add(new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE));
 
         wait(0, 100);
         assertThat(leader.taken).hasSizeBetween(3, 8);
@@ -93,8 +93,8 @@ class PendingProposalsTest {
     }
 
     private ProposeCall<String> added() {
-        assertThat(room.enter(1, 1)).isTrue();
-        ProposeCall<String> call = new ProposeCall<>(room, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE);
+        assertThat(requestBudget.enter(1, 1)).isTrue();
+        ProposeCall<String> call = new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE);
         proposals.add(call);
         return call;
     }
@@ -175,9 +175,9 @@ class PendingProposalsTest {
     }
 
     private WeakReference<byte[]> addOne() {
-        assertThat(room.enter(1, 10)).isTrue();
+        assertThat(requestBudget.enter(1, 10)).isTrue();
         byte[] payload = new byte[10];
-        proposals.add(new ProposeCall<>(room, Bytes.wrap(payload), Codec.utf8(), 1_000));
+        proposals.add(new ProposeCall<>(requestBudget, Bytes.wrap(payload), Codec.utf8(), 1_000));
         return new WeakReference<>(payload);
     }
 
@@ -203,7 +203,7 @@ class PendingProposalsTest {
         proposals.submit(nobody, 0);
         proposals.sweep(2_000);
         Garbage.await(unsent);
-        assertThat(room.bytes()).isZero();
+        assertThat(requestBudget.bytes()).isZero();
     }
 
     @Test
@@ -218,6 +218,6 @@ class PendingProposalsTest {
                 ClientMessage.Status.OK,
                 Bytes.utf8("done"));
         Garbage.await(answered);
-        assertThat(room.bytes()).isZero();
+        assertThat(requestBudget.bytes()).isZero();
     }
 }

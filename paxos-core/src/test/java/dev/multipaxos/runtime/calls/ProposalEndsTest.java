@@ -8,11 +8,11 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.session.ClientSession;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -49,14 +49,15 @@ class ProposalEndsTest {
             new PendingProposals(session, () -> NONCE, RETRY_NANOS, SessionRules.STANDARD, BEGUN);
     private final CallOutcomes outcomes =
             new CallOutcomes(new ProposalOutcomes(session, mailbox), new ClientOutcomes(1_000, mailbox));
-    private final Room room = new Room(100, 1_000);
+    private final RequestBudget requestBudget = new RequestBudget(100, 1_000);
     private final Bookmark bookmark = new Bookmark();
     private final List<Command> sent = new ArrayList<>();
     private long nanos; // The time since BEGUN.
 
     private ProposeCall<String> add(long deadline) {
-        assertThat(room.enter(1, 1)).isTrue();
-        ProposeCall<String> call = new ProposeCall<>(room, Bytes.utf8("x"), Codec.utf8(), BEGUN + deadline, bookmark);
+        assertThat(requestBudget.enter(1, 1)).isTrue();
+        ProposeCall<String> call =
+                new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), BEGUN + deadline, bookmark);
         proposals.add(call);
         return call;
     }
@@ -70,7 +71,7 @@ class ProposalEndsTest {
     }
 
     /** {@return the first call, after it has been sent as command 1 of a newly opened session} */
-    private ProposeCall<String> away(long deadline) {
+    private ProposeCall<String> sendFirstCall(long deadline) {
         ProposeCall<String> call = add(deadline);
         assertThat(turn(0)).extracting(Command::kind).containsExactly(Command.Kind.OPEN);
         proposals.onOpened(NONCE, SESSION);
@@ -93,7 +94,7 @@ class ProposalEndsTest {
 
     @Test
     void a_result_advances_the_bookmark_and_is_acknowledged_with_the_next_command() {
-        ProposeCall<String> call = away(100);
+        ProposeCall<String> call = sendFirstCall(100);
         outcomes.executes(12);
         end(command(1, 1), Status.OK);
         assertThat(call.future()).isCompletedWithValue("answered");
@@ -122,7 +123,7 @@ class ProposalEndsTest {
 
     @Test
     void each_call_fails_at_its_own_deadline_with_an_unknown_outcome_only_if_it_was_sent() {
-        ProposeCall<String> left = away(100);
+        ProposeCall<String> left = sendFirstCall(100);
         ProposeCall<String> here = add(200);
         assertThat(proposals.sweep(BEGUN + 99)).isFalse();
         assertThat(left.future()).isNotDone();
@@ -137,7 +138,7 @@ class ProposalEndsTest {
 
     @Test
     void a_call_refused_by_the_leader_is_retried_after_a_delay_and_counts_as_never_sent() {
-        ProposeCall<String> call = away(100);
+        ProposeCall<String> call = sendFirstCall(100);
         proposals.forwardRefused(FORWARD, BEGUN + 50);
         assertThat(turn(49)).isEmpty();
         assertThat(turn(50)).containsExactly(command(1, 1));
@@ -148,7 +149,7 @@ class ProposalEndsTest {
 
     @Test
     void a_new_leader_immediately_receives_each_pending_command_once() {
-        away(100);
+        sendFirstCall(100);
         proposals.forwardRefused(FORWARD, BEGUN + 50);
         add(100);
         assertThat(turn(1)).containsExactly(command(2, 1));
@@ -158,7 +159,7 @@ class ProposalEndsTest {
 
     @Test
     void a_command_is_resent_after_the_retry_interval_and_then_after_twice_the_interval() {
-        away(100 * RETRY_NANOS);
+        sendFirstCall(100 * RETRY_NANOS);
         List<Long> again = new ArrayList<>();
         for (long at = 1; at < 4 * RETRY_NANOS; at++) {
             proposals.retry(BEGUN + at);
@@ -171,7 +172,7 @@ class ProposalEndsTest {
 
     @Test
     void a_full_disk_also_fails_a_sequenced_call_that_no_leader_holds() {
-        ProposeCall<String> numbered = away(100);
+        ProposeCall<String> numbered = sendFirstCall(100);
         proposals.forwardRefused(FORWARD, BEGUN + 50);
         add(100);
         proposals.refuse(() -> new PaxosException.DiskFull("no room"));
@@ -181,7 +182,7 @@ class ProposalEndsTest {
 
     @Test
     void a_keep_alive_is_sent_after_a_session_is_idle_for_a_third_of_its_timeout() {
-        away(100);
+        sendFirstCall(100);
         end(command(1, 1), Status.OK);
         add(100);
         turn(10);
@@ -194,7 +195,7 @@ class ProposalEndsTest {
     @Test
     void a_session_that_may_lapse_sends_no_keep_alive_and_the_next_call_opens_a_new_one() {
         proposals.letSessionLapse();
-        away(100);
+        sendFirstCall(100);
         end(command(1, 1), Status.OK);
         assertThat(turn(1 + THIRD_OF_TIMEOUT_NANOS)).isEmpty();
         add(2 * THIRD_OF_TIMEOUT_NANOS);
@@ -203,7 +204,7 @@ class ProposalEndsTest {
 
     @Test
     void a_lost_session_fails_its_calls_and_the_next_call_opens_a_new_one() {
-        ProposeCall<String> call = away(100);
+        ProposeCall<String> call = sendFirstCall(100);
         proposals.onLost(SESSION);
         assertFailed(call, PaxosException.SessionExpired.class);
         add(100);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.wire.Command;
@@ -25,7 +25,7 @@ class ProposalRetryTest implements PendingProposals.Target {
     private final ClientSession<ProposeCall<?>> session = new ClientSession<>(WINDOW);
     private final PendingProposals proposals =
             new PendingProposals(session, () -> NONCE, RETRY_NANOS, SessionRules.STANDARD, now);
-    private final Room room = new Room(100, Long.MAX_VALUE);
+    private final RequestBudget requestBudget = new RequestBudget(100, Long.MAX_VALUE);
     private final List<Command> sent = new ArrayList<>();
     private long forward;
 
@@ -43,8 +43,8 @@ class ProposalRetryTest implements PendingProposals.Target {
     }
 
     private ProposeCall<Bytes> call(Bytes payload) {
-        assertThat(room.enter(1, payload.length())).isTrue();
-        return new ProposeCall<>(room, payload, Codec.bytes(), now + 1_000_000 * RETRY_NANOS);
+        assertThat(requestBudget.enter(1, payload.length())).isTrue();
+        return new ProposeCall<>(requestBudget, payload, Codec.bytes(), now + 1_000_000 * RETRY_NANOS);
     }
 
     /** {@return the commands that a turn of the event loop sends after the given delay} */
@@ -99,7 +99,7 @@ class ProposalRetryTest implements PendingProposals.Target {
     @Test
     void the_window_and_the_budget_are_exact_after_hundreds_of_lost_sessions_and_leaders() {
         for (long id = 1; id <= FAILURES; id++) {
-            for (int i = room.count(); i < WINDOW + 3; i++) {
+            for (int i = requestBudget.count(); i < WINDOW + 3; i++) {
                 proposals.add(call(Bytes.utf8("x")));
             }
             turnAfter(0);
@@ -111,14 +111,16 @@ class ProposalRetryTest implements PendingProposals.Target {
 
             proposals.onLost(id);
 
-            assertThat(room.count()).as("calls that waited for the window").isEqualTo(3);
-            assertThat(room.bytes()).isEqualTo(3);
+            assertThat(requestBudget.count())
+                    .as("calls that waited for the window")
+                    .isEqualTo(3);
+            assertThat(requestBudget.bytes()).isEqualTo(3);
         }
     }
 
     @Test
     void the_forwarding_budget_is_exact_after_hundreds_of_calls_have_expired_or_been_returned() {
-        Forwarded forwarded = new Forwarded();
+        ForwardedProposals forwardedProposals = new ForwardedProposals();
         Bytes megabyte = Bytes.wrap(new byte[1 << 20]);
 
         for (int round = 0; round < FAILURES; round++) {
@@ -127,19 +129,19 @@ class ProposalRetryTest implements PendingProposals.Target {
                 ProposeCall<Bytes> call = call(megabyte);
                 calls.add(call);
                 call.forwarded(1, now);
-                assertThat(forwarded.add(call)).isEqualTo(i < 8);
-                assertThat(forwarded.add(call)).as("a retry").isEqualTo(i < 8);
+                assertThat(forwardedProposals.add(call)).isEqualTo(i < 8);
+                assertThat(forwardedProposals.add(call)).as("a retry").isEqualTo(i < 8);
             }
             switch (round % 3) {
                 case 0 -> calls.forEach(ProposeCall::expire);
-                case 1 -> calls.forEach(ProposeCall::cameBack);
-                default -> forwarded.clear();
+                case 1 -> calls.forEach(ProposeCall::markForResend);
+                default -> forwardedProposals.clear();
             }
-            forwarded.forgetEnded();
+            forwardedProposals.forgetEnded();
             calls.forEach(ProposeCall::expire);
-            forwarded.forgetEnded();
+            forwardedProposals.forgetEnded();
         }
 
-        assertThat(room.bytes()).isZero();
+        assertThat(requestBudget.bytes()).isZero();
     }
 }

@@ -13,12 +13,12 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.execution.NoState;
-import dev.multipaxos.runtime.execution.Outcomes;
+import dev.multipaxos.runtime.execution.ResultSink;
+import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.SessionGrace;
-import dev.multipaxos.runtime.loop.StampClock;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.wire.Command;
@@ -46,13 +46,14 @@ class SessionGraceTest {
     private static final long HOUR = Duration.ofHours(1).toMillis();
 
     /** A command that advances log time and uses no session. */
-    private static final Command STRANGER = new Command(Command.Kind.KEEP_ALIVE, 1, 0, 0, Bytes.EMPTY);
+    private static final Command SESSIONLESS = new Command(Command.Kind.KEEP_ALIVE, 1, 0, 0, Bytes.EMPTY);
 
     private long millis = 1_700_000_000_000L;
     private long syncRequested;
     private long synced;
     private final Sessions sessions = new Sessions(SessionRules.STANDARD);
-    private final Execution<?, ?> execution = new Execution<>(new NoState(), NoState.CODEC, NoState.CODEC, sessions);
+    private final Execution<?, ?> execution =
+            new Execution<>(new WitnessStateMachine(), WitnessStateMachine.CODEC, WitnessStateMachine.CODEC, sessions);
     private final ArrayDeque<Runnable> applyQueue = new ArrayDeque<>();
     private final List<Value.Batch> log = new ArrayList<>();
     private final Ports ports = new Ports();
@@ -79,7 +80,7 @@ class SessionGraceTest {
         public void execute(long slot, Value value) {
             applyQueue.add(() -> {
                 log.add((Value.Batch) value);
-                execution.execute(slot, value, Outcomes.NONE);
+                execution.execute(slot, value, ResultSink.NONE);
                 driver.handle(new Input.Executed(slot));
             });
         }
@@ -110,14 +111,17 @@ class SessionGraceTest {
     }
 
     private Batcher newBatcher() {
-        StampClock clock = new StampClock(
+        LogClock clock = new LogClock(
                 () -> millis,
                 () -> millis,
                 sessions::logTimeMillis,
                 execution::timerMillis,
                 () -> applyQueue.add(() -> batcher.onOpenSessions(sessions.ids())));
         return new Batcher(
-                BATCH_BYTES, new Room(100, 1 << 20), clock, new SessionGrace(clock, ports, TIMEOUT, BATCH_BYTES));
+                BATCH_BYTES,
+                new RequestBudget(100, 1 << 20),
+                clock,
+                new SessionGrace(clock, ports, TIMEOUT, BATCH_BYTES));
     }
 
     @BeforeEach
@@ -172,7 +176,7 @@ class SessionGraceTest {
     }
 
     private void command() {
-        batcher.add(STRANGER, null);
+        batcher.add(SESSIONLESS, null);
         settle();
         assertThat(batcher.isEmpty()).isTrue();
     }
@@ -219,7 +223,7 @@ class SessionGraceTest {
     void a_leader_that_takes_over_in_the_middle_of_a_round_keeps_every_session() {
         open(35);
         restartAfter(HOUR);
-        batcher.add(STRANGER, null);
+        batcher.add(SESSIONLESS, null);
         for (int turns = 0; turns < 10; turns++) {
             turn();
             sync();
@@ -260,7 +264,7 @@ class SessionGraceTest {
     void commands_wait_until_the_renewal_is_chosen_and_a_renewal_that_hangs_is_repeated() {
         open(1);
         restartAfter(HOUR);
-        batcher.add(STRANGER, null);
+        batcher.add(SESSIONLESS, null);
         turn();
         apply();
         pass(2 * TIMEOUT);
@@ -275,18 +279,21 @@ class SessionGraceTest {
         turn();
         sync();
         restartAfter(HOUR);
-        batcher.add(STRANGER, null);
+        batcher.add(SESSIONLESS, null);
         pass(2 * TIMEOUT);
         assertSessionsLastExactlyOneTimeout(1);
     }
 
     @Test
     void time_without_proposals_does_not_count_toward_expiry_even_if_the_clock_is_read_rarely() {
-        StampClock clock =
-                new StampClock(() -> millis, () -> millis, sessions::logTimeMillis, () -> Long.MAX_VALUE, () -> {});
+        LogClock clock =
+                new LogClock(() -> millis, () -> millis, sessions::logTimeMillis, () -> Long.MAX_VALUE, () -> {});
         clock.readRarely();
         batcher = new Batcher(
-                BATCH_BYTES, new Room(100, 1 << 20), clock, new SessionGrace(clock, ports, TIMEOUT, BATCH_BYTES));
+                BATCH_BYTES,
+                new RequestBudget(100, 1 << 20),
+                clock,
+                new SessionGrace(clock, ports, TIMEOUT, BATCH_BYTES));
         open(1);
         batcher.blocked(millis * 1_000_000);
         millis += HOUR;
@@ -297,7 +304,7 @@ class SessionGraceTest {
     void commands_are_still_proposed_if_the_disk_takes_ten_seconds_per_slot() {
         open(1);
         restartAfter(HOUR);
-        batcher.add(STRANGER, null);
+        batcher.add(SESSIONLESS, null);
         for (int slots = 0; slots < 6 && !batcher.isEmpty(); slots++) {
             pass(10_000);
             sync();
@@ -313,7 +320,7 @@ class SessionGraceTest {
         open(1);
         long before = millis;
         restartAfter(HOUR);
-        batcher.proposeNow(driver, Commands.encode(List.of(STRANGER)), millis * 1_000_000);
+        batcher.proposeNow(driver, Commands.encode(List.of(SESSIONLESS)), millis * 1_000_000);
         settle();
         assertThat(sessions.logTimeMillis()).isEqualTo(before);
         assertSessionsLastExactlyOneTimeout(1);

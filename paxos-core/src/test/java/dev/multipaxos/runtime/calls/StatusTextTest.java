@@ -28,7 +28,7 @@ class StatusTextTest {
      * The setters that the test does not call by reflection. They take restricted values, or their values are not
      * transmitted: a failed node, for example, does not respond to requests.
      */
-    private static final Set<String> OTHERWISE = Set.of("failure", "members", "quorums", "build");
+    private static final Set<String> SKIPPED_SETTERS = Set.of("failure", "members", "quorums", "build");
 
     @Test
     void every_status_field_survives_a_round_trip() throws Exception {
@@ -36,7 +36,7 @@ class StatusTextTest {
                 NodeStatus.builder().members(List.of(1, 2, 9), true).quorums(3, 1);
         int next = 2;
         for (Method setter : NodeStatusBuilder.class.getDeclaredMethods()) {
-            if (setter.getReturnType() == NodeStatusBuilder.class && !OTHERWISE.contains(setter.getName())) {
+            if (setter.getReturnType() == NodeStatusBuilder.class && !SKIPPED_SETTERS.contains(setter.getName())) {
                 set(builder, setter, next++);
             }
         }

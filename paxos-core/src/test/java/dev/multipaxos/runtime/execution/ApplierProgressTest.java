@@ -12,16 +12,16 @@ import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,25 +32,25 @@ import org.junit.jupiter.api.Test;
 class ApplierProgressTest {
 
     /** Records the notifications that it receives. */
-    private final class Noted implements Awaiting, NodeMeter {
+    private final class RecordingSink implements CompletionSink, NodeMeter {
         @Override
         public void executes(long slot) {
-            told.add("executes " + slot);
+            events.add("executes " + slot);
         }
 
         @Override
         public void ended(CommandReader command, Status status, Bytes answer) {
-            told.add("ended");
+            events.add("ended");
         }
 
         @Override
         public void skipped() {
-            told.add("skipped");
+            events.add("skipped");
         }
 
         @Override
         public void flush() {
-            told.add("flush");
+            events.add("flush");
         }
 
         @Override
@@ -60,23 +60,31 @@ class ApplierProgressTest {
 
         @Override
         public void slotExecuted(long slot, int commands, int bytes, long nanos) {
-            told.add("measured " + slot);
+            events.add("measured " + slot);
         }
 
         @Override
         public void journalForced(long nanos) {
-            told.add("forced");
+            events.add("forced");
         }
     }
 
-    private final List<String> told = new ArrayList<>();
+    private final List<String> events = new ArrayList<>();
     private final HeapSnapshots store = new HeapSnapshots();
     private final Mailbox<ExecutionEvents> mailbox = new Mailbox<>(100);
     private final Meters meters = new Meters(1, TimeSource.SYSTEM);
-    private final Execution<Void, Void> witness =
-            new Execution<>(new NoState(), NoState.CODEC, NoState.CODEC, new Sessions(SessionRules.STANDARD));
+    private final Execution<Void, Void> witness = new Execution<>(
+            new WitnessStateMachine(),
+            WitnessStateMachine.CODEC,
+            WitnessStateMachine.CODEC,
+            new Sessions(SessionRules.STANDARD));
     private final Applier apply = new Applier(
-            witness, new SnapshotRestorer(store, HeapSnapshots.FOUNDING, witness), 0, new Noted(), mailbox, meters);
+            witness,
+            new SnapshotRestorer(store, HeapSnapshots.FOUNDING, witness),
+            0,
+            new RecordingSink(),
+            mailbox,
+            meters);
 
     private void execute(long from, long to) {
         for (long slot = from; slot <= to; slot++) {
@@ -94,10 +102,10 @@ class ApplierProgressTest {
 
     /** {@return the slot at which a read runs if it waits for the given slot} */
     private CompletableFuture<Long> read(long slot) {
-        Room room = new Room(1, 0);
-        assertThat(room.enter(1, 0)).isTrue();
+        RequestBudget requestBudget = new RequestBudget(1, 0);
+        assertThat(requestBudget.enter(1, 0)).isTrue();
         ReadCall<Long> call = new ReadCall<>(
-                room, Freshness.of(Consistency.LINEARIZABLE), StateMachine.Context::slot, Long.MAX_VALUE);
+                requestBudget, Freshness.of(Consistency.LINEARIZABLE), StateMachine.Context::slot, Long.MAX_VALUE);
         apply.read(slot, call, () -> true);
         return call.future();
     }
@@ -105,7 +113,13 @@ class ApplierProgressTest {
     private SnapshotStore.Id snapshot(long slot) throws IOException {
         try (SnapshotStore.Writer writer = store.create(1, slot)) {
             SnapshotOutput out = new SnapshotOutput(writer, () -> false);
-            new CapturedState(slot, new Sessions(SessionRules.STANDARD).capture(), Levels.NONE, null, 0, state -> {})
+            new CapturedState(
+                            slot,
+                            new Sessions(SessionRules.STANDARD).capture(),
+                            FeatureLevels.NONE,
+                            null,
+                            0,
+                            state -> {})
                     .writeTo(out, HeapSnapshots.FOUNDING, 77);
             out.finish();
             return writer.commit();
@@ -114,12 +128,12 @@ class ApplierProgressTest {
 
     @Test
     void callers_and_meters_are_notified_of_each_slot_and_results_are_flushed_together() {
-        meters.add(new Noted());
+        meters.add(new RecordingSink());
         meters.forced(meters.force());
         execute(1, 2);
         assertThat(apply.backlogBytes()).isPositive();
         work();
-        assertThat(told)
+        assertThat(events)
                 .containsExactly(
                         "executes 1", "ended", "measured 1", "executes 2", "ended", "measured 2", "flush", "forced");
     }
@@ -131,7 +145,7 @@ class ApplierProgressTest {
         apply.run(() -> published.add(apply.executedUpTo()));
         work();
         assertThat(published.get(0)).isBetween(1L, 99L);
-        assertThat(told).containsSubsequence("flush", "executes 100");
+        assertThat(events).containsSubsequence("flush", "executes 100");
     }
 
     @Test
@@ -139,7 +153,7 @@ class ApplierProgressTest {
         execute(1, 1);
         work();
         assertThat(mailbox.hasMail()).isTrue();
-        mailbox.heed();
+        mailbox.clearPoke();
         apply.wakeLoop(false);
         execute(2, 2);
         work();
@@ -179,8 +193,8 @@ class ApplierProgressTest {
         work();
         assertThat(mailbox.drain())
                 .satisfiesExactly(
-                        mail -> assertThat(mail).isInstanceOf(Applier.Kept.class),
-                        mail -> assertThat(mail).isEqualTo(new Applier.NotInstalled(id)));
+                        loopEvent -> assertThat(loopEvent).isInstanceOf(Applier.Kept.class),
+                        loopEvent -> assertThat(loopEvent).isEqualTo(new Applier.NotInstalled(id)));
         assertThat(apply.covered()).isEqualTo(3);
     }
 }

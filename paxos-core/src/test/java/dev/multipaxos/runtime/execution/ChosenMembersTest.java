@@ -13,7 +13,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
-import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.FeatureLevels;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -72,7 +72,7 @@ class ChosenMembersTest {
                 Codec.bytes(),
                 Codec.bytes(),
                 new Sessions(SessionRules.STANDARD),
-                new AgreedLevels(1, new Levels(Levels.KNOWN, 0, 0, 0)),
+                new ClusterFeatureLevels(1, new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0)),
                 members);
         execution.open();
         return execution;
@@ -87,8 +87,8 @@ class ChosenMembersTest {
         ChosenMembers before = new ChosenMembers(Configuration.majority(1));
         Execution<Bytes, Bytes> execution = open(before);
         Configuration next = new Configuration(Quorums.majority(2), List.of(new Voter(1, 100), new Voter(2, 200)));
-        execution.execute(1, new Value.Reconfigure(7, 0, next), Outcomes.NONE);
-        execution.execute(2, Value.NO_OP, Outcomes.NONE);
+        execution.execute(1, new Value.Reconfigure(7, 0, next), ResultSink.NONE);
+        execution.execute(2, Value.NO_OP, ResultSink.NONE);
 
         ChosenMembers again = new ChosenMembers(Configuration.majority(1));
         open(again);
@@ -97,7 +97,7 @@ class ChosenMembersTest {
                 .extracting(Register::version)
                 .isEqualTo(1L);
 
-        execution.execute(3, new Value.Settled(1), Outcomes.NONE);
+        execution.execute(3, new Value.Settled(1), ResultSink.NONE);
         open(again);
         assertThat(again.now().isSettled()).isTrue();
     }

@@ -67,7 +67,7 @@ class DeepAnswersTest {
     }
 
     private static void execute(Execution<Long, Integer> execution, long slot, Command command) {
-        execution.execute(slot, new Value.Batch(1_000, Commands.encode(List.of(command))), Outcomes.NONE);
+        execution.execute(slot, new Value.Batch(1_000, Commands.encode(List.of(command))), ResultSink.NONE);
     }
 
     @Test

@@ -51,7 +51,7 @@ class ExecutionTest {
     }
 
     private void execute(List<Command> commands) {
-        execution.execute(++slot, new Value.Batch(1_000, Commands.encode(commands)), Outcomes.NONE);
+        execution.execute(++slot, new Value.Batch(1_000, Commands.encode(commands)), ResultSink.NONE);
     }
 
     /** Creates batches whose commands cycle through the sessions. Each session starts at sequence {@code first}. */
@@ -76,11 +76,11 @@ class ExecutionTest {
     /** {@return the bytes allocated per command} */
     private double allocated(int sessionCount) {
         open(sessionCount);
-        batches(100, 1).forEach(batch -> execution.execute(++slot, batch, Outcomes.NONE));
+        batches(100, 1).forEach(batch -> execution.execute(++slot, batch, ResultSink.NONE));
         List<Value> batches = batches(100, 1 + 100L * BATCH / sessionCount);
         long before = Allocation.bytes();
         for (Value batch : batches) {
-            execution.execute(++slot, batch, Outcomes.NONE);
+            execution.execute(++slot, batch, ResultSink.NONE);
         }
         return (Allocation.bytes() - before) / (100.0 * BATCH);
     }

@@ -45,7 +45,8 @@ class InterruptClearingMachineTest {
 
     @Test
     void the_interrupt_flag_is_cleared_after_the_digest_at_the_end_of_an_interval() {
-        new Intervals(machine, 100, TimeSource.SYSTEM, interval -> {}).end(new Place(1, Instant.EPOCH, 0));
+        new DigestAccumulator(machine, 100, TimeSource.SYSTEM, interval -> {})
+                .end(new ApplyContext(1, Instant.EPOCH, 0));
         assertThat(Thread.interrupted()).isFalse();
         assertThat(called).extracting(Method::getName).containsExactly("digest");
     }

@@ -14,7 +14,7 @@ import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Command.Kind;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.FeatureLevels;
 import java.io.InputStream;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ class LogEventsTest {
     private static final class Notes implements StateMachine<Long, Bytes> {
         private final List<String> seen = new ArrayList<>();
         private @Nullable Instant next;
-        private boolean keeps; // If true, onTimer leaves the timer set.
+        private boolean keepsTimer; // If true, onTimer leaves the timer set.
 
         @Override
         public Bytes apply(Context at, Long deadline) {
@@ -47,7 +47,7 @@ class LogEventsTest {
         @Override
         public void onTimer(Context at) {
             seen.add("timer at " + at.logTime().toEpochMilli() + " of " + at.session());
-            next = keeps ? next : null;
+            next = keepsTimer ? next : null;
         }
 
         @Override
@@ -73,12 +73,12 @@ class LogEventsTest {
             Codec.int64(),
             Codec.bytes(),
             new Sessions(RULES),
-            new AgreedLevels(1, new Levels(Levels.KNOWN, 0, 0, 0)),
+            new ClusterFeatureLevels(1, new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0)),
             new ChosenMembers(Configuration.majority(1)));
     private long slot;
 
     private void execute(long time, Command... commands) {
-        execution.execute(++slot, new Value.Batch(time, Commands.encode(List.of(commands))), Outcomes.NONE);
+        execution.execute(++slot, new Value.Batch(time, Commands.encode(List.of(commands))), ResultSink.NONE);
     }
 
     private static Command command(Kind kind, long openedIn) {
@@ -91,7 +91,7 @@ class LogEventsTest {
     }
 
     private void begin() {
-        execute(0, new Command(Kind.RAISE, 0, 0, 0, Levels.EVENTS.encode()));
+        execute(0, new Command(Kind.RAISE, 0, 0, 0, FeatureLevels.EVENTS.encode()));
     }
 
     @Test
@@ -115,20 +115,20 @@ class LogEventsTest {
         List<String> looked = new ArrayList<>();
         execution.watches().add("some topic", at -> looked.add(at.toString()));
         execute(40);
-        execution.watches().look(execution.at(slot));
+        execution.watches().reevaluate(execution.at(slot));
         assertThat(looked).isEmpty();
         execute(50);
-        execution.watches().look(execution.at(slot));
+        execution.watches().reevaluate(execution.at(slot));
         assertThat(looked).hasSize(1);
         execute(60, command(Kind.CLOSE, 2));
-        execution.watches().look(execution.at(slot));
+        execution.watches().reevaluate(execution.at(slot));
         assertThat(looked).hasSize(2);
     }
 
     @Test
     void a_timer_that_stays_set_fires_once_per_slot_and_does_not_block_execution() {
         begin();
-        notes.keeps = true;
+        notes.keepsTimer = true;
         execute(10, command(Kind.OPEN, 0));
         execute(20, timer(2, 1, 50));
         execute(50);
@@ -199,9 +199,10 @@ class LogEventsTest {
             @Override
             public void restore(InputStream in) {}
         };
-        AgreedLevels levels = new AgreedLevels(1, new Levels(Levels.KNOWN, 0, 0, 0));
-        levels.raise("The test", Levels.EVENTS);
-        assertThatThrownBy(() -> new LogEvents(clumsy, levels, new Watches()).fire(new Place(7, Instant.EPOCH, 0)))
+        ClusterFeatureLevels levels = new ClusterFeatureLevels(1, new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0));
+        levels.raise("The test", FeatureLevels.EVENTS);
+        assertThatThrownBy(
+                        () -> new LogEvents(clumsy, levels, new Watches()).fire(new ApplyContext(7, Instant.EPOCH, 0)))
                 .hasMessageContaining("onTimer threw at slot 7: java.lang.IllegalStateException: no such order")
                 .hasMessageContaining("correct the state machine on all members");
     }

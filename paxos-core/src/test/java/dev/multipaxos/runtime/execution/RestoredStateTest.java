@@ -18,7 +18,7 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.FeatureLevels;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -33,25 +33,25 @@ import org.junit.jupiter.api.Test;
 class RestoredStateTest {
     private static final long SLOT = 10;
     private static final int STATE_BYTES = 100;
-    private static final Levels OWN = new Levels(Levels.KNOWN, 3, 0, 0);
+    private static final FeatureLevels OWN = new FeatureLevels(FeatureLevels.KNOWN, 3, 0, 0);
     private static final Configuration TWO =
             new Configuration(Quorums.majority(2), List.of(new Voter(1, 100), new Voter(2, 200)));
 
     /** A store with one snapshot, which is unverified until it is promoted or discarded. */
-    private static final class Trials implements SnapshotStore {
+    private static final class VerifyingStore implements SnapshotStore {
         private final HeapSnapshots heap = new HeapSnapshots();
-        private final List<String> told = new ArrayList<>();
+        private final List<String> events = new ArrayList<>();
         private boolean isOnTrial = true;
 
         @Override
         public void settle(Id id) {
-            told.add("settled");
+            events.add("settled");
         }
 
         @Override
         public boolean dismiss(Id id, boolean failed) {
             if (isOnTrial) {
-                told.add("dismissed");
+                events.add("dismissed");
             }
             return isOnTrial;
         }
@@ -122,34 +122,34 @@ class RestoredStateTest {
         }
     }
 
-    private final Trials trials = new Trials();
+    private final VerifyingStore verifyingStore = new VerifyingStore();
     private final Store store = new Store();
     private final Execution<Bytes, Bytes> execution = execution(store, OWN);
-    private final SnapshotRestorer restorer = new SnapshotRestorer(trials, HeapSnapshots.FOUNDING, execution);
+    private final SnapshotRestorer restorer = new SnapshotRestorer(verifyingStore, HeapSnapshots.FOUNDING, execution);
 
-    private static Execution<Bytes, Bytes> execution(Store store, Levels own) {
+    private static Execution<Bytes, Bytes> execution(Store store, FeatureLevels own) {
         return new Execution<>(
                 store,
                 Codec.bytes(),
                 Codec.bytes(),
                 new Sessions(SessionRules.STANDARD),
-                new AgreedLevels(1, own),
+                new ClusterFeatureLevels(1, own),
                 new ChosenMembers(Configuration.majority(1)));
     }
 
     /** Executes a log that opens a session and changes the membership. */
     private static void executeLog(Execution<Bytes, Bytes> by) {
         Command open = new Command(Command.Kind.OPEN, -5, 0, 0, Bytes.EMPTY);
-        by.execute(1, new Value.Batch(1_000, Commands.encode(List.of(open))), Outcomes.NONE);
-        by.execute(2, new Value.Reconfigure(7, 0, TWO), Outcomes.NONE);
+        by.execute(1, new Value.Batch(1_000, Commands.encode(List.of(open))), ResultSink.NONE);
+        by.execute(2, new Value.Reconfigure(7, 0, TWO), ResultSink.NONE);
     }
 
     /** {@return a snapshot of a member that has executed {@code executeLog} at the given application version} */
     private SnapshotStore.Id snapshot(int version) throws IOException {
-        Execution<Bytes, Bytes> member = execution(new Store(), new Levels(Levels.KNOWN, version, 0, 0));
+        Execution<Bytes, Bytes> member = execution(new Store(), new FeatureLevels(FeatureLevels.KNOWN, version, 0, 0));
         executeLog(member);
-        member.levels().raise("The test", new Levels(0, version, 0, 0));
-        try (SnapshotStore.Writer writer = trials.create(1, SLOT)) {
+        member.levels().raise("The test", new FeatureLevels(0, version, 0, 0));
+        try (SnapshotStore.Writer writer = verifyingStore.create(1, SLOT)) {
             SnapshotOutput out = new SnapshotOutput(writer, () -> false);
             member.capture(SLOT).writeTo(out, HeapSnapshots.FOUNDING, 77);
             out.finish();
@@ -161,7 +161,7 @@ class RestoredStateTest {
         assertThat(restored.members().now().version())
                 .as("the slot of the change")
                 .isEqualTo(2);
-        assertThat(restored.levels().now()).isEqualTo(Levels.MEMBERS);
+        assertThat(restored.levels().now()).isEqualTo(FeatureLevels.MEMBERS);
         assertThat(restored.sessionCount()).isOne();
         assertThat(restored.openSessions()).hasSize(1);
         assertThat(restored.logTimeMillis()).isEqualTo(1_000);
@@ -178,7 +178,7 @@ class RestoredStateTest {
         assertThat(restorer.restore(snapshot(0)).unreadBytes()).isZero();
         assertHasTheLog(execution);
         assertHasTheLog(restarted());
-        assertThat(trials.told).containsExactly("settled");
+        assertThat(verifyingStore.events).containsExactly("settled");
     }
 
     @Test
@@ -194,7 +194,7 @@ class RestoredStateTest {
         List<Long> looked = new ArrayList<>();
         execution.watches().add("a topic", at -> looked.add(at.slot()));
         restorer.restore(snapshot(0));
-        execution.watches().look(execution.at(SLOT));
+        execution.watches().reevaluate(execution.at(SLOT));
         assertThat(looked).containsExactly(SLOT);
     }
 
@@ -205,26 +205,26 @@ class RestoredStateTest {
                 .hasMessageStartingWith("node 1 runs version 3 of the application")
                 .hasMessageNotContainingAny("library", "Limits");
         assertThat(execution.openSessions()).isEmpty();
-        assertThat(trials.told).isEmpty();
+        assertThat(verifyingStore.events).isEmpty();
     }
 
     @Test
     void a_snapshot_that_is_kept_without_a_restore_is_promoted_only_if_it_is_intact() throws IOException {
         assertThat(restorer.keep(snapshot(0)).header().slot()).isEqualTo(SLOT);
-        assertThat(trials.told).containsExactly("settled");
+        assertThat(verifyingStore.events).containsExactly("settled");
 
-        trials.told.clear();
+        verifyingStore.events.clear();
         SnapshotStore.Id id = snapshot(0);
-        trials.heap.damage((int) id.bytes() - 1);
+        verifyingStore.heap.damage((int) id.bytes() - 1);
         assertThatThrownBy(() -> restorer.keep(id)).isInstanceOf(StorageException.class);
-        assertThat(trials.told).isEmpty();
+        assertThat(verifyingStore.events).isEmpty();
     }
 
     @Test
     void a_restore_reports_the_bytes_that_the_state_machine_did_not_read() throws IOException {
         store.readBytes = STATE_BYTES - 30;
         assertThat(restorer.tryOut(snapshot(0), () -> true).unreadBytes()).isEqualTo(30);
-        assertThat(trials.told).as("the snapshot stays unverified").isEmpty();
+        assertThat(verifyingStore.events).as("the snapshot stays unverified").isEmpty();
     }
 
     @Test
@@ -234,7 +234,7 @@ class RestoredStateTest {
         assertThatThrownBy(() -> restorer.restore(id))
                 .hasMessageContaining("java.io.IOException: no such field. Either it does not read")
                 .hasMessageContaining("The next start does without this snapshot");
-        assertThat(trials.told).containsExactly("dismissed");
+        assertThat(verifyingStore.events).containsExactly("dismissed");
     }
 
     @Test
@@ -242,9 +242,9 @@ class RestoredStateTest {
         SnapshotStore.Id id = snapshot(0);
         store.fails = true;
         assertThatThrownBy(() -> restorer.tryOut(id, () -> false)).hasMessageContaining("The snapshot stays");
-        trials.isOnTrial = false;
+        verifyingStore.isOnTrial = false;
         assertThatThrownBy(() -> restorer.restore(id)).hasMessageContaining("The snapshot stays");
-        assertThat(trials.told).isEmpty();
+        assertThat(verifyingStore.events).isEmpty();
     }
 
     @Test

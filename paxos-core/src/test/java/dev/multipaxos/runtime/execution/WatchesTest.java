@@ -17,7 +17,7 @@ class WatchesTest {
     private final Watches watches = new Watches();
     private final List<String> asked = new ArrayList<>();
 
-    private Watches.Question question(String name, boolean again) {
+    private Watches.WatchedQuery watchedQuery(String name, boolean again) {
         return at -> {
             asked.add(name);
             return again;
@@ -26,34 +26,34 @@ class WatchesTest {
 
     @Test
     void a_watch_is_evaluated_when_its_topic_may_have_changed() {
-        watches.add("a", question("about a", true));
-        watches.add("b", question("about b", true));
-        watches.add(null, question("about all", true));
-        watches.look(AT);
+        watches.add("a", watchedQuery("about a", true));
+        watches.add("b", watchedQuery("about b", true));
+        watches.add(null, watchedQuery("about all", true));
+        watches.reevaluate(AT);
         assertThat(asked).as("nothing has changed").isEmpty();
 
         watches.changed("a");
         watches.changed("a");
-        watches.look(AT);
-        watches.look(AT);
+        watches.reevaluate(AT);
+        watches.reevaluate(AT);
         assertThat(asked).containsExactlyInAnyOrder("about a", "about all");
 
         asked.clear();
         watches.changed("c");
         watches.changed(null);
-        watches.look(AT);
+        watches.reevaluate(AT);
         assertThat(asked).containsExactlyInAnyOrder("about a", "about b", "about all");
     }
 
     @Test
     void a_completed_or_removed_watch_is_not_retained() {
-        Watches.Question forgotten = question("forgotten", true);
-        watches.add("a", question("answered", false));
+        Watches.WatchedQuery forgotten = watchedQuery("forgotten", true);
+        watches.add("a", watchedQuery("answered", false));
         watches.add("b", forgotten);
         watches.remove("b", forgotten);
         watches.remove("b", forgotten);
         watches.changed(null);
-        watches.look(AT);
+        watches.reevaluate(AT);
         assertThat(asked).containsExactly("answered");
         assertThat(watches.isEmpty()).isTrue();
     }

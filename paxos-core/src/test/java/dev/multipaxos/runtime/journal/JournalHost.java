@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A fake event loop for journal tests. */
-public final class JournalHost implements JournalJob.Host {
+public final class JournalHost implements JournalJob.Context {
 
-    final List<Long> told = new ArrayList<>(); // The reported counts of durable records.
+    final List<Long> durableTickets = new ArrayList<>(); // The reported counts of durable records.
     boolean calm = true;
     int handOvers;
     final AtomicInteger expirations = new AtomicInteger();
@@ -21,7 +21,7 @@ public final class JournalHost implements JournalJob.Host {
                 wake,
                 JournalJob.OnLoop.NEVER,
                 new JournalHost(),
-                new DiskPace(TimeSource.SYSTEM, 1),
+                new SyncLatency(TimeSource.SYSTEM, 1),
                 new Meters(1, TimeSource.SYSTEM));
     }
 
@@ -37,7 +37,7 @@ public final class JournalHost implements JournalJob.Host {
 
     @Override
     public void durable(long ticket) {
-        told.add(ticket);
+        durableTickets.add(ticket);
     }
 
     @Override

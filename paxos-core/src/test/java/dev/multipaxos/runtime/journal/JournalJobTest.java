@@ -11,7 +11,7 @@ import dev.multipaxos.runtime.journal.JournalJob.OnLoop;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.Confirmed;
+import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 class JournalJobTest {
 
     private static final Ballot PROMISED = new Ballot(7, 2);
-    private static final Confirmed CONFIRMED = new Confirmed(11);
+    private static final BootstrapConfirmedRecord CONFIRMED = new BootstrapConfirmedRecord(11);
     private static final long HANG_NANOS = TimeUnit.MILLISECONDS.toNanos(125);
 
     private final WrittenJournal journal = new WrittenJournal();
@@ -54,7 +54,7 @@ class JournalJobTest {
                 journal.mailbox::poke,
                 onLoop,
                 host,
-                new DiskPace(clock, HANG_NANOS),
+                new SyncLatency(clock, HANG_NANOS),
                 new Meters(1, clock));
     }
 
@@ -91,7 +91,7 @@ class JournalJobTest {
                 .as("the fsync latency is still unknown")
                 .isFalse();
         provesQuick(job);
-        assertThat(host.told).last().isEqualTo(tickets);
+        assertThat(host.durableTickets).last().isEqualTo(tickets);
 
         forcesTake(20_000);
         assertThat(isWrittenOnLoop(job)).isTrue();
@@ -245,7 +245,7 @@ class JournalJobTest {
         job.append(new Record.Promised(PROMISED), PROMISED);
         job.sync(1);
         assertThat(job.writer().durable()).isEqualTo(1);
-        assertThat(host.told).containsExactly(1L);
+        assertThat(host.durableTickets).containsExactly(1L);
         assertThat(host.handOvers)
                 .as("other threads get their work before the fsync")
                 .isOne();
@@ -278,7 +278,7 @@ class JournalJobTest {
 
         job.append(new Record.ChosenUpTo(6), PROMISED);
         job.handOver();
-        journal.mailbox.heed();
+        journal.mailbox.clearPoke();
         job.finish();
         assertThat(job.step()).isFalse();
         assertThat(journal.durable).isEqualTo(2);

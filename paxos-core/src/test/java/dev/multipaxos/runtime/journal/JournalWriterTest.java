@@ -8,18 +8,18 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.Confirmed;
-import dev.multipaxos.wire.LeaseLimit;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.Pinned;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
+import dev.multipaxos.wire.stored.LeaseLimit;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
 import org.junit.jupiter.api.Test;
 
 class JournalWriterTest {
 
     private static final Ballot PROMISED = new Ballot(7, 2);
-    private static final Pinned PEER = new Pinned(2, 22, 3, 4_000);
-    private static final Confirmed CONFIRMED = new Confirmed(11);
+    private static final PeerStorageRecord PEER = new PeerStorageRecord(2, 22, 3, 4_000);
+    private static final BootstrapConfirmedRecord CONFIRMED = new BootstrapConfirmedRecord(11);
     private static final LeaseLimit LEASES = new LeaseLimit(250);
 
     private final WrittenJournal journal = new WrittenJournal();
@@ -41,7 +41,7 @@ class JournalWriterTest {
         append(new Record.Accepted(1, PROMISED, Value.NO_OP));
         append(new Record.Installed(4));
         append(new Record.ChosenUpTo(5));
-        writer.note(new Pinned(2, 22, 1, 100), PROMISED);
+        writer.note(new PeerStorageRecord(2, 22, 1, 100), PROMISED);
         writer.note(PEER, PROMISED);
         writer.note(new LeaseLimit(400), PROMISED);
         writer.note(LEASES, PROMISED); // The last limit wins.
@@ -83,12 +83,12 @@ class JournalWriterTest {
     @Test
     void raising_the_required_levels_does_not_erase_a_stored_refusal() throws Exception {
         StorageRefused refused = new StorageRefused(StorageRefused.Reason.OLD_COPY, "an old copy");
-        writer.require(new Levels(1, 2, 0, 0));
+        writer.require(new FeatureLevels(1, 2, 0, 0));
         writer.refuse(refused);
-        writer.require(new Levels(1, 3, 0, 0)); // This runs before the loop learns that the refusal is stored.
+        writer.require(new FeatureLevels(1, 3, 0, 0)); // This runs before the loop learns that the refusal is stored.
         write();
         assertThat(Requirement.decode(journal.required))
-                .isEqualTo(new Requirement(new Levels(1, 3, 0, 0), "an old copy", false));
+                .isEqualTo(new Requirement(new FeatureLevels(1, 3, 0, 0), "an old copy", false));
         assertThat(journal.mailbox.drain()).containsExactly(new JournalWriter.RefusalKept(refused));
     }
 
@@ -119,7 +119,7 @@ class JournalWriterTest {
         assertThat(journal.mailbox.hasMail()).isTrue();
         assertThat(writer.writer().vouchedUpTo()).isEqualTo(5);
 
-        journal.mailbox.heed();
+        journal.mailbox.clearPoke();
         writer.idle();
         assertThat(journal.mailbox.hasMail()).isFalse();
 
@@ -138,7 +138,7 @@ class JournalWriterTest {
         write();
         assertThat(writer.writer().space().isFull()).isTrue();
 
-        journal.mailbox.heed();
+        journal.mailbox.clearPoke();
         journal.space = DiskSpace.PLENTY;
         writer.idle();
         assertThat(writer.writer().space().isFull()).isFalse();

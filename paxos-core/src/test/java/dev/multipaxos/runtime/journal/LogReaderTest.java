@@ -9,7 +9,7 @@ import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.stored.RecordCodec;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -88,7 +88,8 @@ class LogReaderTest {
         reader.read(2, fromSlot, 9, 1_000);
         assertThat(reader.serveNext()).isTrue();
         int served = (int) mailbox.drain().stream()
-                .filter(letter -> !(letter instanceof DamageWatch.JournalDamaged)) // Corruption is reported separately.
+                .filter(letter ->
+                        !(letter instanceof CorruptionReporter.JournalDamaged)) // Corruption is reported separately.
                 .count();
         assertThat(served + missing)
                 .as("the member gets either values or a snapshot")
@@ -132,7 +133,7 @@ class LogReaderTest {
     void corruption_is_reported_once_and_not_at_all_if_it_was_found_at_startup() throws IOException {
         journal.add(visitor -> visitor.damaged(1, 5, 6, 0, 0));
         LogReader reader = reader(SlotRanges.EMPTY, 0);
-        assertThat(mailAfterRead(reader)).containsExactly(new DamageWatch.JournalDamaged(0));
+        assertThat(mailAfterRead(reader)).containsExactly(new CorruptionReporter.JournalDamaged(0));
         assertThat(mailAfterRead(reader)).isEmpty();
         assertThat(mailAfterRead(reader(SlotRanges.EMPTY.with(5, 6), 0))).isEmpty();
     }

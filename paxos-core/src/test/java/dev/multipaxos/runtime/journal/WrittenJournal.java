@@ -5,7 +5,7 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.stored.RecordCodec;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,6 +78,6 @@ final class WrittenJournal {
 
     /** {@return a writer for this journal} */
     JournalWriter writer() {
-        return new JournalWriter(storage, 1, new Standing(), mailbox);
+        return new JournalWriter(storage, 1, new JournalMetadata(), mailbox);
     }
 }

@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.wire.LeaseLimit;
+import dev.multipaxos.wire.stored.LeaseLimit;
 import org.junit.jupiter.api.Test;
 
 /** Tests how long a restarted node waits for earlier leases to expire, and when it records its lease limit. */

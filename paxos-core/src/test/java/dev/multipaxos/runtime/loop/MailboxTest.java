@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class MailboxTest {
 
-    private record Letter(int from, int number) implements Mail<Object> {
+    private record TestEvent(int from, int number) implements LoopEvent<Object> {
         @Override
         public void deliverTo(Object loop) {}
     }
@@ -20,14 +20,14 @@ class MailboxTest {
     private final Mailbox<Object> mailbox = new Mailbox<>(800);
 
     private boolean add(Part part, int bytes) {
-        return mailbox.add(part, new Letter(1, bytes), bytes);
+        return mailbox.add(part, new TestEvent(1, bytes), bytes);
     }
 
     @Test
     void events_are_drained_once_and_in_order() {
-        mailbox.add(new Letter(1, 1));
-        mailbox.add(new Letter(1, 2));
-        assertThat(mailbox.drain()).containsExactly(new Letter(1, 1), new Letter(1, 2));
+        mailbox.add(new TestEvent(1, 1));
+        mailbox.add(new TestEvent(1, 2));
+        assertThat(mailbox.drain()).containsExactly(new TestEvent(1, 1), new TestEvent(1, 2));
         assertThat(mailbox.drain()).isEmpty();
     }
 
@@ -35,7 +35,7 @@ class MailboxTest {
     void frames_over_the_limit_are_dropped_and_counted_but_internal_events_are_accepted() {
         assertThat(add(Part.MEMBERS, 1_000)).isTrue();
         assertThat(add(Part.MEMBERS, 1)).isFalse();
-        assertThat(mailbox.add(new Letter(2, 1))).isTrue();
+        assertThat(mailbox.add(new TestEvent(2, 1))).isTrue();
         assertThat(mailbox.dropped()).isEqualTo(1);
         assertThat(mailbox.drain()).hasSize(2);
         mailbox.drain();
@@ -64,12 +64,12 @@ class MailboxTest {
     void large_frames_leave_capacity_for_small_ones() {
         Mailbox<Object> large = new Mailbox<>(16 << 20); // Frames from members may use 6 MiB of this.
         int taken = 0;
-        while (large.add(Part.MEMBERS, new Letter(2, taken), 100_000)) {
+        while (large.add(Part.MEMBERS, new TestEvent(2, taken), 100_000)) {
             taken++;
         }
         assertThat(taken).isBetween(50, 60);
         for (int i = 0; i < 1_000; i++) {
-            assertThat(large.add(Part.MEMBERS, new Letter(2, i), 100)).isTrue();
+            assertThat(large.add(Part.MEMBERS, new TestEvent(2, i), 100)).isTrue();
         }
     }
 
@@ -89,21 +89,21 @@ class MailboxTest {
 
     @Test
     void close_returns_the_remaining_events_and_later_events_are_rejected() {
-        mailbox.add(new Letter(1, 1));
-        assertThat(mailbox.close()).containsExactly(new Letter(1, 1));
-        assertThat(mailbox.add(new Letter(1, 2))).isFalse();
+        mailbox.add(new TestEvent(1, 1));
+        assertThat(mailbox.close()).containsExactly(new TestEvent(1, 1));
+        assertThat(mailbox.add(new TestEvent(1, 2))).isFalse();
         assertThat(add(Part.MEMBERS, 1)).isFalse();
     }
 
     @Test
     void close_also_returns_the_last_drained_events_because_the_loop_may_have_failed_on_them() {
-        mailbox.add(new Letter(1, 1));
+        mailbox.add(new TestEvent(1, 1));
         mailbox.drain();
-        mailbox.add(new Letter(1, 2));
-        mailbox.add(new Letter(1, 3));
+        mailbox.add(new TestEvent(1, 2));
+        mailbox.add(new TestEvent(1, 3));
         mailbox.drain();
-        mailbox.add(new Letter(1, 4));
-        assertThat(mailbox.close()).containsExactly(new Letter(1, 2), new Letter(1, 3), new Letter(1, 4));
+        mailbox.add(new TestEvent(1, 4));
+        assertThat(mailbox.close()).containsExactly(new TestEvent(1, 2), new TestEvent(1, 3), new TestEvent(1, 4));
     }
 
     @Test
@@ -121,7 +121,7 @@ class MailboxTest {
                     throw new IllegalStateException(e);
                 }
                 for (int number = 0; number < each; number++) {
-                    mailbox.add(new Letter(from, number));
+                    mailbox.add(new TestEvent(from, number));
                 }
             });
             thread.start();
@@ -131,9 +131,9 @@ class MailboxTest {
         int[] next = new int[threads];
         for (int taken = 0; taken < threads * each; ) {
             mailbox.await(60_000_000_000L); // A lost wakeup would make the test time out.
-            for (Mail<? super Object> mail : mailbox.drain()) {
-                Letter letter = (Letter) mail;
-                assertThat(letter.number()).isEqualTo(next[letter.from()]++);
+            for (LoopEvent<? super Object> loopEvent : mailbox.drain()) {
+                TestEvent testEvent = (TestEvent) loopEvent;
+                assertThat(testEvent.number()).isEqualTo(next[testEvent.from()]++);
                 taken++;
             }
         }
@@ -147,7 +147,7 @@ class MailboxTest {
         List<String> woken = new ArrayList<>();
         mailbox.wakeBy(() -> woken.add("woken"));
         assertThat(mailbox.hasMail()).isFalse();
-        mailbox.add(new Letter(1, 1));
+        mailbox.add(new TestEvent(1, 1));
         assertThat(woken).hasSize(1);
         assertThat(mailbox.hasMail()).isTrue();
     }

@@ -19,12 +19,12 @@ class MetersTest {
                     new Command(Command.Kind.APPLY, 1, 1, 1, Bytes.utf8("x")),
                     new Command(Command.Kind.APPLY, 1, 2, 1, Bytes.utf8("y")))));
 
-    private final List<String> told = new ArrayList<>();
-    private int looks; // The number of clock reads. Each read advances the clock by 1 ns.
+    private final List<String> events = new ArrayList<>();
+    private int clockReads; // The number of clock reads. Each read advances the clock by 1 ns.
     private final Meters meters = new Meters(1, new TimeSource() {
         @Override
         public long nanoTime() {
-            return ++looks;
+            return ++clockReads;
         }
 
         @Override
@@ -36,23 +36,23 @@ class MetersTest {
     private final NodeMeter meter = new NodeMeter() {
         @Override
         public void journalForced(long nanos) {
-            told.add("forced in " + nanos);
+            events.add("forced in " + nanos);
         }
 
         @Override
         public void slotExecuted(long slot, int commands, int bytes, long nanos) {
-            told.add("slot " + slot + ": " + commands + " commands, " + bytes + " bytes in " + nanos);
+            events.add("slot " + slot + ": " + commands + " commands, " + bytes + " bytes in " + nanos);
         }
 
         @Override
         public void snapshotWritten(long bytes, long nanos) {
-            told.add("snapshot of " + bytes + " bytes in " + nanos);
+            events.add("snapshot of " + bytes + " bytes in " + nanos);
         }
     };
 
     private void work() {
         meters.forced(meters.force());
-        meters.tellForces();
+        meters.reportFsyncs();
         meters.applied(meters.apply(), 5, TWO);
         meters.applied(meters.apply(), 6, Value.NO_OP);
         meters.wrote(meters.snapshot(), 5, 100);
@@ -64,15 +64,15 @@ class MetersTest {
         meters.add(meter);
         meters.remove(meter);
         work();
-        assertThat(looks).isZero();
-        assertThat(told).isEmpty();
+        assertThat(clockReads).isZero();
+        assertThat(events).isEmpty();
     }
 
     @Test
     void a_meter_receives_sizes_and_durations_except_for_slots_without_commands() {
         meters.add(meter);
         work();
-        assertThat(told)
+        assertThat(events)
                 .containsExactly(
                         "forced in 1",
                         "slot 5: 2 commands, " + TWO.bytes() + " bytes in 1",
@@ -84,8 +84,8 @@ class MetersTest {
         Meters.Begun begun = meters.force();
         meters.add(meter);
         meters.forced(begun);
-        meters.tellForces();
-        assertThat(told).isEmpty();
+        meters.reportFsyncs();
+        assertThat(events).isEmpty();
     }
 
     @Test
@@ -101,8 +101,8 @@ class MetersTest {
         meters.forced(meters.force());
         meters.forced(meters.force());
         meters.forced(meters.force());
-        meters.tellForces();
-        assertThat(told).hasSize(3);
+        meters.reportFsyncs();
+        assertThat(events).hasSize(3);
         assertThat(Thread.interrupted()).isFalse();
     }
 }

@@ -14,7 +14,7 @@ import org.slf4j.event.Level;
 
 class NodeLogTest {
 
-    private record Quiet(String prefix) implements NodeLog.Speaker {
+    private record Quiet(String prefix) implements NodeLog.GroupLogContext {
         @Override
         public Level level(Level wanted) {
             return wanted == Level.WARN ? Level.INFO : Level.DEBUG;
@@ -22,7 +22,7 @@ class NodeLogTest {
     }
 
     private final Logger log = NodeLog.of(NodeLogTest.class);
-    private final ch.qos.logback.classic.Logger behind =
+    private final ch.qos.logback.classic.Logger backend =
             (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(NodeLogTest.class);
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>() {
         @Override
@@ -35,15 +35,15 @@ class NodeLogTest {
     @BeforeEach
     void listen() {
         lines.start();
-        behind.setLevel(ch.qos.logback.classic.Level.INFO);
-        behind.setAdditive(false);
-        behind.addAppender(lines);
+        backend.setLevel(ch.qos.logback.classic.Level.INFO);
+        backend.setAdditive(false);
+        backend.addAppender(lines);
     }
 
     @AfterEach
     void leave() {
-        NodeLog.speakFor(null);
-        behind.detachAppender(lines);
+        NodeLog.setLogContext(null);
+        backend.detachAppender(lines);
     }
 
     @Test
@@ -67,7 +67,7 @@ class NodeLogTest {
 
     @Test
     void a_log_line_of_a_group_has_the_group_prefix_and_the_level_set_by_its_host() {
-        NodeLog.speakFor(new Quiet("group {}: "));
+        NodeLog.setLogContext(new Quiet("group {}: "));
         log.info("node {} leads", 3);
         log.warn("node {} lags", 3);
 
@@ -76,10 +76,10 @@ class NodeLogTest {
 
     @Test
     void the_group_prefix_applies_only_to_the_current_thread_and_only_until_it_is_cleared() {
-        NodeLog.speakFor(new Quiet("group a: "));
+        NodeLog.setLogContext(new Quiet("group a: "));
         CompletableFuture.runAsync(() -> log.warn("elsewhere"), work -> new Thread(work).start())
                 .join();
-        NodeLog.speakFor(null);
+        NodeLog.setLogContext(null);
         log.warn("later");
 
         assertThat(lines.list).map(Object::toString).containsExactly("[WARN] elsewhere", "[WARN] later");

@@ -2,13 +2,13 @@ package dev.multipaxos.runtime.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.runtime.journal.Standing;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.FoundingRecord.Founder;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.HelloCodec;
-import dev.multipaxos.wire.Pinned;
+import dev.multipaxos.runtime.journal.JournalMetadata;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.HelloCodec;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -28,59 +28,59 @@ class FoundingSchedulesTest {
     private static final class Disk {
         private final int node;
         private final long storageId;
-        private Standing standing = new Standing();
-        private FoundingRecord list;
+        private JournalMetadata journalMetadata = new JournalMetadata();
+        private BootstrapConfig list;
         private int boots;
         private NodeIdentity identity;
         private Handshake handshake;
-        private FoundingWait wait;
+        private BootstrapBarrier wait;
 
-        Disk(int node, long storageId, FoundingRecord list) {
+        Disk(int node, long storageId, BootstrapConfig list) {
             this.node = node;
             this.storageId = storageId;
             start(list);
         }
 
-        final void start(FoundingRecord told) {
+        final void start(BootstrapConfig told) {
             list = told;
             boots++;
-            identity = NodeIdentity.of(node, told, FoundingRecordCodec.encode(told), storageId, boots, boots);
+            identity = NodeIdentity.of(node, told, BootstrapConfigCodec.encode(told), storageId, boots, boots);
             handshake = new Handshake(identity);
-            standing.pinned().forEach(handshake::pinned);
-            wait = new FoundingWait(identity, founder -> {}, standing.isConfirmed(), 1, 0);
+            journalMetadata.pinned().forEach(handshake::pinned);
+            wait = new BootstrapBarrier(identity, founder -> {}, journalMetadata.isConfirmed(), 1, 0);
         }
 
         /** Performs a handshake with another node, which durably records this storage before it acknowledges it. */
-        void greet(Disk other) {
+        void handshakeWith(Disk other) {
             var verdict = other.handshake.judge(0, "there", HelloCodec.encode(identity.hello(other.node, 0, 0, 0)));
             if (verdict.refusal() != null) {
                 return;
             }
-            Pinned news = other.handshake.news(node);
+            PeerStorageRecord news = other.handshake.recordToPersist(node);
             if (news != null) {
-                other.standing.note(news);
+                other.journalMetadata.note(news);
                 other.handshake.pinned(news);
             }
-            if (wait.agrees(other.node, new Edge.PinReply(storageId))) {
-                standing.note(wait.record());
+            if (wait.agrees(other.node, new ControlMessage.PinReply(storageId))) {
+                journalMetadata.note(wait.record());
                 wait.confirmed();
             }
         }
     }
 
-    private static FoundingRecord list(int founders, int port) {
+    private static BootstrapConfig list(int founders, int port) {
         List<Founder> members = IntStream.rangeClosed(1, founders)
                 .mapToObj(node -> new Founder(node, "db" + node + ":" + port))
                 .toList();
         int majority = founders / 2 + 1;
-        return new FoundingRecord(1, 1_024, 1 << 20, 4 << 20, "majority", majority, majority, members);
+        return new BootstrapConfig(1, 1_024, 1 << 20, 4 << 20, "majority", majority, majority, members);
     }
 
     /** {@return whether both storages of node 1 may vote in one cluster} */
     private static boolean goesWrong(long seed, boolean forgets) {
         SplittableRandom random = new SplittableRandom(seed);
         int founders = 2 + random.nextInt(4);
-        List<FoundingRecord> lists = List.of(list(founders, 7_000), list(founders, 7_100));
+        List<BootstrapConfig> lists = List.of(list(founders, 7_000), list(founders, 7_100));
         List<Disk> disks = new ArrayList<>();
         disks.add(new Disk(1, 99, lists.get(0)));
         for (int node = 1; node <= founders; node++) {
@@ -91,20 +91,22 @@ class FoundingSchedulesTest {
             Disk other = disks.get(random.nextInt(disks.size()));
             if (random.nextInt(5) > 0) {
                 if (one.node != other.node) {
-                    one.greet(other);
+                    one.handshakeWith(other);
                 }
-            } else if (one.standing.isConfirmed()) {
+            } else if (one.journalMetadata.isConfirmed()) {
                 one.start(one.list);
             } else {
                 if (forgets) {
-                    one.standing = new Standing();
+                    one.journalMetadata = new JournalMetadata();
                 }
                 one.start(lists.get(random.nextInt(2)));
             }
         }
         Disk second = disks.get(0);
         Disk first = disks.get(1);
-        return first.standing.isConfirmed() && second.standing.isConfirmed() && first.list.equals(second.list);
+        return first.journalMetadata.isConfirmed()
+                && second.journalMetadata.isConfirmed()
+                && first.list.equals(second.list);
     }
 
     @Test

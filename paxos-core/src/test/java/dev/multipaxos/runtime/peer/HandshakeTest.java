@@ -9,15 +9,15 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.spi.Transport.Verdict;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.FoundingRecord.Founder;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.Hello.Cause;
-import dev.multipaxos.wire.HelloCodec;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.Pinned;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.Hello.Cause;
+import dev.multipaxos.wire.peer.HelloCodec;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -25,22 +25,22 @@ class HandshakeTest {
 
     private static final List<Founder> MEMBERS =
             List.of(new Founder(1, "a:1"), new Founder(2, "b:2"), new Founder(3, "c:3"));
-    private static final FoundingRecord FOUNDING =
-            new FoundingRecord(1, 1_024, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
+    private static final BootstrapConfig FOUNDING =
+            new BootstrapConfig(1, 1_024, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
 
-    private static final long CLUSTER = FoundingRecordCodec.clusterId(FoundingRecordCodec.encode(FOUNDING));
+    private static final long CLUSTER = BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(FOUNDING));
 
     private final Handshake handshake = new Handshake(identity(1, FOUNDING, 0xa1));
 
-    private static NodeIdentity identity(int node, FoundingRecord founding, long storageId) {
-        return NodeIdentity.of(node, founding, FoundingRecordCodec.encode(founding), storageId, 1, 1);
+    private static NodeIdentity identity(int node, BootstrapConfig founding, long storageId) {
+        return NodeIdentity.of(node, founding, BootstrapConfigCodec.encode(founding), storageId, 1, 1);
     }
 
     private Verdict judge(int dialled, Hello hello) {
         return handshake.judge(dialled, "10.0.0.7:5000", HelloCodec.encode(hello));
     }
 
-    private static Hello.Member hello(int from, FoundingRecord founding, long storageId) {
+    private static Hello.Member hello(int from, BootstrapConfig founding, long storageId) {
         return identity(from, founding, storageId).hello(1, 0, 0, 0);
     }
 
@@ -54,14 +54,14 @@ class HandshakeTest {
         Envelope envelope = identity(2, FOUNDING, 0xb2).envelope(1, 0);
         assertThat(handshake.awaitsDisk(2)).isTrue();
         assertThat(handshake.problem(2, envelope)).contains("not on this node's disk yet");
-        handshake.pinned(new Pinned(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         assertThat(handshake.awaitsDisk(2)).isFalse();
         assertThat(handshake.problem(2, envelope)).isNull();
     }
 
     @Test
     void a_frame_must_match_the_identity_of_its_connection() {
-        handshake.pinned(new Pinned(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         NodeIdentity two = identity(2, FOUNDING, 0xb2);
         assertThat(handshake.problem(3, two.envelope(1, 0))).isEqualTo("it says that node 2 sent it");
         assertThat(handshake.problem(2, two.envelope(3, 0))).isEqualTo("it is for node 3");
@@ -72,7 +72,7 @@ class HandshakeTest {
 
     @Test
     void a_member_with_a_replaced_storage_is_refused_with_both_storage_ids() {
-        handshake.pinned(new Pinned(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         assertRefused(
                 judge(0, hello(2, FOUNDING, 0xff)),
                 "storage ff",
@@ -83,12 +83,12 @@ class HandshakeTest {
     }
 
     /** Judges the handshake of a given incarnation of node 2's storage. */
-    private Verdict judgeLife(long bootCount, long position) {
-        return judgeLife(bootCount, bootCount, position);
+    private Verdict judgeIncarnation(long bootCount, long position) {
+        return judgeIncarnation(bootCount, bootCount, position);
     }
 
-    private Verdict judgeLife(long bootCount, long lifeId, long position) {
-        NodeIdentity two = NodeIdentity.of(2, FOUNDING, FoundingRecordCodec.encode(FOUNDING), 0xb2, bootCount, lifeId);
+    private Verdict judgeIncarnation(long bootCount, long lifeId, long position) {
+        NodeIdentity two = NodeIdentity.of(2, FOUNDING, BootstrapConfigCodec.encode(FOUNDING), 0xb2, bootCount, lifeId);
         return judge(0, two.hello(1, position, 0, 0));
     }
 
@@ -99,66 +99,68 @@ class HandshakeTest {
 
     @Test
     void a_restart_below_a_journal_position_seen_earlier_is_refused_as_a_stale_copy() {
-        handshake.pinned(new Pinned(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         seen(5_000);
-        assertRefused(judgeLife(2, 4_999), "old copy of storage b2", "position 5000", "now ends at 4999");
-        assertThat(judgeLife(2, 5_000)).isEqualTo(Verdict.peer(2));
-        assertRefused(judgeLife(1, 9_000), "its life 2, and this is life 1");
+        assertRefused(judgeIncarnation(2, 4_999), "old copy of storage b2", "position 5000", "now ends at 4999");
+        assertThat(judgeIncarnation(2, 5_000)).isEqualTo(Verdict.peer(2));
+        assertRefused(judgeIncarnation(1, 9_000), "its life 2, and this is life 1");
         // Every handshake of this incarnation must reach that position.
-        assertRefused(judgeLife(2, 4_000), "position 5000");
+        assertRefused(judgeIncarnation(2, 4_000), "position 5000");
     }
 
     @Test
     void a_second_incarnation_with_the_same_boot_count_is_refused_as_a_copy() {
-        assertThat(judgeLife(2, 77, 5_000)).isEqualTo(Verdict.peer(2));
-        assertThat(judgeLife(2, 77, 6_000)).isEqualTo(Verdict.peer(2));
-        assertRefused(judgeLife(2, 78, 6_000), "old copy", "another life 2");
-        assertThat(judgeLife(2, 0, 6_000))
+        assertThat(judgeIncarnation(2, 77, 5_000)).isEqualTo(Verdict.peer(2));
+        assertThat(judgeIncarnation(2, 77, 6_000)).isEqualTo(Verdict.peer(2));
+        assertRefused(judgeIncarnation(2, 78, 6_000), "old copy", "another life 2");
+        assertThat(judgeIncarnation(2, 0, 6_000))
                 .as("a peer that sends no incarnation id")
                 .isEqualTo(Verdict.peer(2));
     }
 
     @Test
     void a_handshake_older_than_the_latest_frames_of_its_incarnation_is_not_a_stale_copy() {
-        handshake.pinned(new Pinned(2, 0xb2, 1, 100));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 100));
         seen(5_000);
-        assertThat(judgeLife(1, 200)).isEqualTo(Verdict.peer(2));
-        assertThat(judgeLife(3, 5_000)).isEqualTo(Verdict.peer(2));
+        assertThat(judgeIncarnation(1, 200)).isEqualTo(Verdict.peer(2));
+        assertThat(judgeIncarnation(3, 5_000)).isEqualTo(Verdict.peer(2));
         seen(8_000); // A late frame of an earlier incarnation does not affect the check.
-        assertThat(judgeLife(3, 5_000)).isEqualTo(Verdict.peer(2));
+        assertThat(judgeIncarnation(3, 5_000)).isEqualTo(Verdict.peer(2));
     }
 
     @Test
     void the_recorded_boot_count_and_position_of_a_peer_are_enforced_after_a_restart() {
-        handshake.pinned(new Pinned(2, 0xb2, 7, 6_000));
-        handshake.pinned(new Pinned(2, 0xb2, 6, 5_000));
-        assertRefused(judgeLife(6, 9_000), "its life 7");
-        assertRefused(judgeLife(8, 5_999), "position 6000");
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 7, 6_000));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 6, 5_000));
+        assertRefused(judgeIncarnation(6, 9_000), "its life 7");
+        assertRefused(judgeIncarnation(8, 5_999), "position 6000");
         // The starting position of this incarnation is no longer known.
-        assertThat(judgeLife(7, 10)).isEqualTo(Verdict.peer(2));
-        assertThat(judgeLife(7, 20)).isEqualTo(Verdict.peer(2));
-        assertRefused(judgeLife(7, 78, 20), "another life 7");
+        assertThat(judgeIncarnation(7, 10)).isEqualTo(Verdict.peer(2));
+        assertThat(judgeIncarnation(7, 20)).isEqualTo(Verdict.peer(2));
+        assertRefused(judgeIncarnation(7, 78, 20), "another life 7");
     }
 
     @Test
     void a_peer_record_is_written_once_per_new_incarnation_or_large_journal_advance() {
         judge(0, hello(2, FOUNDING, 0xb2));
-        assertThat(handshake.news(2)).isEqualTo(new Pinned(2, 0xb2, 1, 0).in(CLUSTER));
-        assertThat(handshake.news(2)).isNull();
-        handshake.pinned(new Pinned(2, 0xb2, 1, 0));
+        assertThat(handshake.recordToPersist(2)).isEqualTo(new PeerStorageRecord(2, 0xb2, 1, 0).in(CLUSTER));
+        assertThat(handshake.recordToPersist(2)).isNull();
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         seen(KnownStorage.NOTED_EVERY_BYTES - 1);
-        assertThat(handshake.news(2)).isNull();
+        assertThat(handshake.recordToPersist(2)).isNull();
         seen(KnownStorage.NOTED_EVERY_BYTES);
-        assertThat(handshake.news(2)).isEqualTo(new Pinned(2, 0xb2, 1, KnownStorage.NOTED_EVERY_BYTES).in(CLUSTER));
-        assertThat(handshake.news(2)).isNull();
-        judgeLife(2, KnownStorage.NOTED_EVERY_BYTES);
-        assertThat(handshake.news(2)).isEqualTo(new Pinned(2, 0xb2, 2, KnownStorage.NOTED_EVERY_BYTES).in(CLUSTER));
-        assertThat(handshake.news(3)).isNull();
+        assertThat(handshake.recordToPersist(2))
+                .isEqualTo(new PeerStorageRecord(2, 0xb2, 1, KnownStorage.NOTED_EVERY_BYTES).in(CLUSTER));
+        assertThat(handshake.recordToPersist(2)).isNull();
+        judgeIncarnation(2, KnownStorage.NOTED_EVERY_BYTES);
+        assertThat(handshake.recordToPersist(2))
+                .isEqualTo(new PeerStorageRecord(2, 0xb2, 2, KnownStorage.NOTED_EVERY_BYTES).in(CLUSTER));
+        assertThat(handshake.recordToPersist(3)).isNull();
     }
 
     @Test
     void a_permanent_refusal_applies_only_to_the_storage_that_it_names() {
-        handshake.pinned(new Pinned(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         Verdict verdict = judge(0, hello(2, FOUNDING, 0xff));
         Hello.Refusal heard = new Handshake(identity(2, FOUNDING, 0xff)).exclusion(verdict.answer());
         assertThat(heard)
@@ -185,7 +187,7 @@ class HandshakeTest {
 
     @Test
     void a_different_bootstrap_configuration_is_refused_with_the_differences() {
-        FoundingRecord other = new FoundingRecord(1, 512, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
+        BootstrapConfig other = new BootstrapConfig(1, 512, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
         assertRefused(
                 judge(0, hello(2, other, 0xb2)), "founded differently", "Limits.alpha 512 at node 2, 1024 at node 1");
     }
@@ -193,7 +195,7 @@ class HandshakeTest {
     @Test
     void a_bootstrap_mismatch_names_each_differing_member_with_the_values_of_both_nodes() {
         List<Founder> moved = List.of(new Founder(1, "a:1"), new Founder(2, "b:22"), new Founder(4, "d:4"));
-        FoundingRecord other = new FoundingRecord(1, 1_024, 1 << 20, 4 << 20, "flexible", 3, 1, moved);
+        BootstrapConfig other = new BootstrapConfig(1, 1_024, 1 << 20, 4 << 20, "flexible", 3, 1, moved);
         assertRefused(
                 judge(0, hello(2, other, 0xb2)),
                 "quorums 3 (phase 1) and 1 (phase 2) at node 2, majority at node 1; member 2 b:22 at node 2, b:2 at node 1; "
@@ -202,7 +204,7 @@ class HandshakeTest {
 
     @Test
     void addresses_that_an_earlier_version_stored_in_another_spelling_are_reported_with_advice() {
-        FoundingRecord other = new FoundingRecord(
+        BootstrapConfig other = new BootstrapConfig(
                 1,
                 1_024,
                 1 << 20,
@@ -220,9 +222,9 @@ class HandshakeTest {
 
     @Test
     void a_peer_record_from_another_cluster_is_ignored() {
-        handshake.pinned(new Pinned(2, 0xff, 9, 9_000).in(CLUSTER + 1));
+        handshake.pinned(new PeerStorageRecord(2, 0xff, 9, 9_000).in(CLUSTER + 1));
         assertThat(judge(0, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
-        handshake.pinned(new Pinned(2, 0xb2, 1, 0).in(CLUSTER));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0).in(CLUSTER));
         assertRefused(judge(0, hello(2, FOUNDING, 0xff)), "known here by b2");
     }
 
@@ -236,7 +238,7 @@ class HandshakeTest {
         NodeIdentity stranger = identity(9, FOUNDING, 0xb2);
         assertThat(judge(0, stranger.hello(1, 0, 0, 0))).isEqualTo(Verdict.peer(9));
         assertRefused(
-                judge(0, stranger.reading(new Levels(1, 0, 0, 0)).hello(1, 0, 0, 0)),
+                judge(0, stranger.reading(new FeatureLevels(1, 0, 0, 0)).hello(1, 0, 0, 0)),
                 "node 9 is no member of this cluster");
     }
 
@@ -267,56 +269,64 @@ class HandshakeTest {
                 judge(0, identity(2, FOUNDING, 0xb2).hello(3, 0, 0, 0)), "it means to greet node 3", "this is node 1");
     }
 
-    private static Bytes greeting(int node, long storage, long life, Levels levels) {
+    private static Bytes encodedHello(int node, long storage, long life, FeatureLevels levels) {
         NodeIdentity identity = NodeIdentity.of(
-                        node, FOUNDING, FoundingRecordCodec.encode(FOUNDING), storage, life, life)
+                        node, FOUNDING, BootstrapConfigCodec.encode(FOUNDING), storage, life, life)
                 .reading(levels);
         return HelloCodec.encode(identity.hello(1, 0, 0, 0));
     }
 
     @Test
     void a_peer_below_the_cluster_feature_level_is_refused_with_the_required_version() {
-        handshake.require(new Levels(1, 3, 0, 0));
+        handshake.require(new FeatureLevels(1, 3, 0, 0));
 
-        assertThat(handshake.judge(2, "two", greeting(2, 0xb2, 1, Levels.NONE)).refusal())
+        assertThat(handshake
+                        .judge(2, "two", encodedHello(2, 0xb2, 1, FeatureLevels.NONE))
+                        .refusal())
                 .contains(
                         "node 2 runs version 0 of the application, and the cluster has gone on to version 3: start it with version 3 or a later one")
                 .contains(
                         "it runs a version of the library that knows level 0, and the cluster has gone on to level 1");
         assertThat(handshake
-                        .judge(2, "two", greeting(2, 0xb2, 2, new Levels(1, 2, 0, 0)))
+                        .judge(2, "two", encodedHello(2, 0xb2, 2, new FeatureLevels(1, 2, 0, 0)))
                         .refusal())
                 .contains("node 2 runs version 2 of the application");
         assertThat(handshake
-                        .judge(2, "two", greeting(2, 0xb2, 3, new Levels(1, 4, 0, 0)))
+                        .judge(2, "two", encodedHello(2, 0xb2, 3, new FeatureLevels(1, 4, 0, 0)))
                         .node())
                 .isEqualTo(2);
-        assertThat(handshake.levels(2)).isEqualTo(new Levels(1, 4, 0, 0));
+        assertThat(handshake.levels(2)).isEqualTo(new FeatureLevels(1, 4, 0, 0));
     }
 
     @Test
     void an_earlier_library_version_is_admitted_until_the_cluster_requires_a_later_one() {
-        assertThat(handshake.judge(2, "two", greeting(2, 0xb2, 1, Levels.NONE)).node())
+        assertThat(handshake
+                        .judge(2, "two", encodedHello(2, 0xb2, 1, FeatureLevels.NONE))
+                        .node())
                 .isEqualTo(2);
         assertThat(handshake.isLagging(2)).isFalse();
-        assertThat(handshake.mayRequire(new Levels(1, 1, 0, 0))).isFalse();
+        assertThat(handshake.mayRequire(new FeatureLevels(1, 1, 0, 0))).isFalse();
         assertThat(handshake.isLagging(2)).as("the required level is unchanged").isFalse();
-        assertThat(handshake.judge(2, "two", greeting(2, 0xb2, 1, Levels.NONE)).node())
+        assertThat(handshake
+                        .judge(2, "two", encodedHello(2, 0xb2, 1, FeatureLevels.NONE))
+                        .node())
                 .isEqualTo(2);
 
         // The log raises the level anyway, as if the peer was downgraded just then.
-        handshake.require(new Levels(1, 1, 0, 0));
+        handshake.require(new FeatureLevels(1, 1, 0, 0));
 
         assertThat(handshake.isLagging(2)).isTrue();
-        assertThat(handshake.judge(2, "two", greeting(2, 0xb2, 1, Levels.NONE)).refusal())
+        assertThat(handshake
+                        .judge(2, "two", encodedHello(2, 0xb2, 1, FeatureLevels.NONE))
+                        .refusal())
                 .isNotNull();
     }
 
     @Test
     void an_outdated_non_member_does_not_block_a_feature_level_upgrade() {
-        Levels later = new Levels(Levels.KNOWN, 2, 0, 0);
-        handshake.judge(2, "two", greeting(2, 0xb2, 1, later));
-        handshake.judge(0, "four", greeting(4, 0xb4, 1, new Levels(Levels.KNOWN, 1, 0, 0)));
+        FeatureLevels later = new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0);
+        handshake.judge(2, "two", encodedHello(2, 0xb2, 1, later));
+        handshake.judge(0, "four", encodedHello(4, 0xb4, 1, new FeatureLevels(FeatureLevels.KNOWN, 1, 0, 0)));
 
         assertThat(handshake.mayRequire(later)).isTrue();
         assertThat(handshake.isLagging(4)).isTrue();
@@ -324,14 +334,14 @@ class HandshakeTest {
                 .startsWith("node 4 runs version 1 of the application, and the cluster has gone on to version 2");
         assertThat(handshake.lack(2)).isEmpty();
 
-        handshake.judge(0, "four", greeting(4, 0xb4, 2, later));
+        handshake.judge(0, "four", encodedHello(4, 0xb4, 2, later));
         assertThat(handshake.isLagging(4)).as("node 4 was upgraded").isFalse();
     }
 
     @Test
     void a_member_with_a_new_storage_and_raised_limits_is_refused_as_having_lost_its_storage() {
         assertThat(judge(2, hello(2, FOUNDING, 0xb2)).node()).isEqualTo(2);
-        FoundingRecord today = new FoundingRecord(
+        BootstrapConfig today = new BootstrapConfig(
                 FOUNDING.group(),
                 FOUNDING.alpha(),
                 2 * FOUNDING.valueBytesMax(),
@@ -399,15 +409,15 @@ class HandshakeTest {
 
     @Test
     void a_handshake_for_another_group_or_a_malformed_one_is_refused() {
-        FoundingRecord other = new FoundingRecord(2, 1_024, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
+        BootstrapConfig other = new BootstrapConfig(2, 1_024, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
         assertRefused(judge(0, hello(2, other, 0xb2)), "group 2", "group 1");
         assertRefused(handshake.judge(0, "10.0.0.7:5000", Bytes.utf8("GET / HTTP/1.1")), "cannot be read");
     }
 
     @Test
     void a_removed_member_skips_the_feature_level_check_so_that_it_learns_of_its_removal() {
-        handshake.judge(3, "three", greeting(3, 0xc3, 1, Levels.NONE));
-        handshake.require(new Levels(1, 1, 0, 0));
+        handshake.judge(3, "three", encodedHello(3, 0xc3, 1, FeatureLevels.NONE));
+        handshake.require(new FeatureLevels(1, 1, 0, 0));
         assertThat(handshake.isLagging(3)).isTrue();
         handshake.follow(Register.founded(Configuration.majority(1, 2, 3))
                 .after(9, new Value.Reconfigure(7, 0, Configuration.majority(1, 2)))

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.SnapshotPart;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

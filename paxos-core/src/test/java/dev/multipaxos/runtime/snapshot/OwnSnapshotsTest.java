@@ -9,7 +9,7 @@ import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.journal.Standing;
+import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.snapshot.SnapshottingNode.Stateless;
 import dev.multipaxos.runtime.snapshot.SnapshottingNode.Trim;
 import java.io.InputStream;
@@ -28,7 +28,8 @@ class OwnSnapshotsTest {
     @Test
     void a_snapshot_is_taken_after_each_interval_of_journal_growth_including_growth_before_a_restart()
             throws Exception {
-        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, new Past(Snapshots.View.NONE, 400, 0, 0, -1));
+        SnapshottingNode node =
+                new SnapshottingNode(store, NO_TRIAL, new InitialSnapshotState(Snapshots.View.NONE, 400, 0, 0, -1));
         node.executeUpTo(5);
         node.grow(599);
         assertThat(node.taken).isEmpty();
@@ -45,7 +46,7 @@ class OwnSnapshotsTest {
     void with_snapshots_on_demand_none_is_taken_automatically() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL.withSnapshotEveryBytes(0), NEW);
         node.executeUpTo(5);
-        node.snapshots().onRoom(true);
+        node.snapshots().onDiskSpace(true);
         node.grow(1L << 40);
         assertThat(node.taken).isEmpty();
     }
@@ -108,7 +109,7 @@ class OwnSnapshotsTest {
         assertThat(node.trims).containsExactly(new Trim(5, 500));
 
         node.executeUpTo(12);
-        node.snapshots().onRoom(true);
+        node.snapshots().onDiskSpace(true);
         node.sweep();
         assertThat(node.trims).endsWith(new Trim(12, 0));
     }
@@ -118,7 +119,7 @@ class OwnSnapshotsTest {
      * bytes}.
      */
     private void assertHeldFor(long bytes, Stateless state) throws Exception {
-        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new Standing(), state);
+        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), state);
         node.needed = 1;
         node.grow(0);
         node.snapshotAt(5);
@@ -171,8 +172,8 @@ class OwnSnapshotsTest {
 
     @Test
     void a_corrupt_journal_is_repaired_by_a_snapshot_even_if_no_slot_was_executed_since_the_last() throws Exception {
-        Past past = new Past(new Snapshots.View(5, 77), 0, 5, 5, 0);
-        SnapshottingNode node = new SnapshottingNode(store, RETENTION, past);
+        InitialSnapshotState initialSnapshotState = new InitialSnapshotState(new Snapshots.View(5, 77), 0, 5, 5, 0);
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, initialSnapshotState);
         assertThat(node.snapshots().isRepairDue()).isTrue();
         node.sweep();
         assertThat(node.taken).containsExactly(5L);
@@ -182,7 +183,8 @@ class OwnSnapshotsTest {
 
     @Test
     void a_repair_waits_for_the_last_corrupt_slot_and_is_retried_after_a_delay() throws Exception {
-        SnapshottingNode node = new SnapshottingNode(store, RETENTION, new Past(Snapshots.View.NONE, 0, 0, 0, 7));
+        SnapshottingNode node =
+                new SnapshottingNode(store, RETENTION, new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7));
         node.executeUpTo(6);
         node.sweep();
         assertThat(node.taken).isEmpty();
@@ -225,7 +227,8 @@ class OwnSnapshotsTest {
 
     @Test
     void a_peer_snapshot_that_covers_the_last_corrupt_slot_completes_the_repair() {
-        SnapshottingNode node = new SnapshottingNode(store, RETENTION, new Past(Snapshots.View.NONE, 0, 0, 0, 7));
+        SnapshottingNode node =
+                new SnapshottingNode(store, RETENTION, new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7));
         node.snapshots().onInstalled(new Snapshots.View(6, 77));
         assertThat(node.snapshots().isRepairDue()).isTrue();
         node.snapshots().onInstalled(new Snapshots.View(7, 77));
@@ -253,7 +256,7 @@ class OwnSnapshotsTest {
 
     @Test
     void a_durable_state_machine_writes_a_snapshot_only_on_request() throws Exception {
-        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new Standing(), new Stored());
+        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), new Stored());
         node.executeUpTo(5);
         node.grow(1_000);
         assertThat(node.taken).isEmpty();
@@ -270,7 +273,7 @@ class OwnSnapshotsTest {
 
     @Test
     void trims_covered_by_a_durable_store_do_not_shorten_the_verification_period() throws Exception {
-        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW, new Standing(), new Stored());
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW, new JournalMetadata(), new Stored());
         node.executeUpTo(5);
         for (int i = 0; i < 10; i++) {
             node.grow(1_000);
@@ -288,7 +291,7 @@ class OwnSnapshotsTest {
                 return out -> meanwhile.forEach(Runnable::run);
             }
         };
-        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new Standing(), slow);
+        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), slow);
         meanwhile.add(node.job::finish);
         node.executeUpTo(5);
         CompletableFuture<Long> answer = node.ask();

@@ -6,7 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.peer.ControlMessage;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -22,7 +22,7 @@ class SnapshotBackoffTest {
 
     private final SnapshotsInMemory store = new SnapshotsInMemory();
     private final SnapshotsInMemory remote = new SnapshotsInMemory();
-    private final NotingHost host = new NotingHost();
+    private final RecordingTransferContext host = new RecordingTransferContext();
     private long now = -3_600 * SECOND; // The clock may be negative.
     private long executed;
     private final SnapshotReceiver receiver =
@@ -44,14 +44,14 @@ class SnapshotBackoffTest {
         return (int) Math.min(Math.pow(2, failures), max);
     }
 
-    private Edge.SnapshotId offer(long slot, int parts) {
+    private ControlMessage.SnapshotId offer(long slot, int parts) {
         SnapshotStore.Id id = remote.put(slot, new byte[parts * PART]);
-        receiver.onOffer(1, new Edge.SnapshotOffer(TransferJob.named(id)), slot, now);
+        receiver.onOffer(1, new ControlMessage.SnapshotOffer(TransferJob.named(id)), slot, now);
         return TransferJob.named(id);
     }
 
-    private void sendPart(Edge.SnapshotId id, int part) {
-        receiver.onChunk(1, new Edge.SnapshotChunk(id, (long) part * PART, Bytes.wrap(new byte[PART])), now);
+    private void sendPart(ControlMessage.SnapshotId id, int part) {
+        receiver.onChunk(1, new ControlMessage.SnapshotChunk(id, (long) part * PART, Bytes.wrap(new byte[PART])), now);
     }
 
     @Test
@@ -99,7 +99,7 @@ class SnapshotBackoffTest {
 
     @Test
     void the_backoff_for_a_lost_part_is_capped_at_8_seconds_and_resets_when_a_part_arrives() {
-        Edge.SnapshotId id = offer(50, 3);
+        ControlMessage.SnapshotId id = offer(50, 3);
 
         for (int failures = 0; failures < FAILURES; failures++) {
             assertThat(receiver.dueNanos() - now).isEqualTo(factor(failures, 8) * SECOND);
@@ -107,7 +107,7 @@ class SnapshotBackoffTest {
             receiver.step(now);
         }
 
-        assertThat(host.said).hasSize(1 + FAILURES);
+        assertThat(host.controlMessages).hasSize(1 + FAILURES);
         sendPart(id, 0);
         assertThat(receiver.dueNanos() - now).isEqualTo(SECOND);
     }
@@ -115,15 +115,15 @@ class SnapshotBackoffTest {
     @Test
     void hundreds_of_abandoned_fetches_leave_no_writer_open_and_the_window_at_eight_parts() {
         for (int slot = 1; slot <= FAILURES; slot++) {
-            host.said.clear();
-            Edge.SnapshotId id = offer(slot, 20);
+            host.controlMessages.clear();
+            ControlMessage.SnapshotId id = offer(slot, 20);
             for (int part = 0; part < 5; part++) {
                 sendPart(id, part);
             }
-            assertThat(host.said).hasSize(5 + 8);
+            assertThat(host.controlMessages).hasSize(5 + 8);
             assertThat(store.openWriters).isOne();
 
-            receiver.onGone(1, new Edge.SnapshotGone(id), now);
+            receiver.onGone(1, new ControlMessage.SnapshotGone(id), now);
 
             assertThat(store.openWriters).isZero();
         }
@@ -132,11 +132,11 @@ class SnapshotBackoffTest {
     @Test
     void abandoned_transfers_leave_no_reader_open_and_a_full_transport_is_retried_at_a_steady_rate() {
         SnapshotSender sender = new SnapshotSender(1, 1, store, new Throttle(1 << 30, now), 1 << 30, 1 << 20, host);
-        Edge.SnapshotId id = TransferJob.named(store.put(50, new byte[20 * PART]));
+        ControlMessage.SnapshotId id = TransferJob.named(store.put(50, new byte[20 * PART]));
 
         for (int transfer = 0; transfer < FAILURES; transfer++) {
             host.isFull = true;
-            sender.onRequest(3, new Edge.SnapshotRequest(id, 0, PART), now);
+            sender.onRequest(3, new ControlMessage.SnapshotRequest(id, 0, PART), now);
             for (int failures = 0; failures < transfer; failures++) {
                 sender.step(now);
                 assertThat(sender.dueNanos(now) - now).isBetween(1L, SECOND / 10);
@@ -155,7 +155,7 @@ class SnapshotBackoffTest {
 
     @Test
     void the_backoff_for_a_failed_repair_is_capped_at_3200_sweeps_and_resets_on_success() throws Exception {
-        Past damaged = new Past(Snapshots.View.NONE, 0, 0, 0, 7);
+        InitialSnapshotState damaged = new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7);
         SnapshottingNode node = new SnapshottingNode(store, SnapshottingNode.RETENTION, damaged);
         node.executeUpTo(7);
 

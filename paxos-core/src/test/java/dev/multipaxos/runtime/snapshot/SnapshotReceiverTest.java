@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,19 +18,19 @@ class SnapshotReceiverTest {
 
     private final SnapshotsInMemory theirs = new SnapshotsInMemory();
     private final SnapshotStore.Id id = theirs.put(50, new byte[BYTES]);
-    private final Edge.SnapshotId name = TransferJob.named(id);
+    private final ControlMessage.SnapshotId name = TransferJob.named(id);
     private final SnapshotsInMemory store = new SnapshotsInMemory();
-    private final NotingHost host = new NotingHost();
+    private final RecordingTransferContext host = new RecordingTransferContext();
     private long executed;
     private long now = 100 * SECOND;
     private final SnapshotReceiver receiver = new SnapshotReceiver(3, 1, store, PART, () -> executed, host, 0);
 
     private void offer(int from, SnapshotStore.Id offered) {
-        receiver.onOffer(from, new Edge.SnapshotOffer(TransferJob.named(offered)), 50, now);
+        receiver.onOffer(from, new ControlMessage.SnapshotOffer(TransferJob.named(offered)), 50, now);
     }
 
     private void part(int from, long offset, byte[] bytes) {
-        receiver.onChunk(from, new Edge.SnapshotChunk(name, offset, Bytes.wrap(bytes)), now);
+        receiver.onChunk(from, new ControlMessage.SnapshotChunk(name, offset, Bytes.wrap(bytes)), now);
     }
 
     private void pass(long nanos) {
@@ -38,8 +38,8 @@ class SnapshotReceiverTest {
         receiver.step(now);
     }
 
-    private Edge request(long offset, int bytes) {
-        return new Edge.SnapshotRequest(name, offset, bytes);
+    private ControlMessage request(long offset, int bytes) {
+        return new ControlMessage.SnapshotRequest(name, offset, bytes);
     }
 
     /** {@return the member from which a snapshot is being fetched; 0 if none is} */
@@ -65,11 +65,11 @@ class SnapshotReceiverTest {
         offer(1, id);
         List<Integer> ahead = new ArrayList<>();
         for (int parts = 0; parts < 19; parts++) {
-            ahead.add(host.said.size() - parts);
+            ahead.add(host.controlMessages.size() - parts);
             part(1, (long) parts * PART, new byte[PART]);
         }
         assertThat(ahead).startsWith(1, 2, 4, 8, 8);
-        assertThat(host.said).hasSize(20).endsWith(request(19_000, 500));
+        assertThat(host.controlMessages).hasSize(20).endsWith(request(19_000, 500));
         assertThat(host.tenths).containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9);
     }
 
@@ -77,16 +77,16 @@ class SnapshotReceiverTest {
     void smaller_parts_from_the_provider_leave_no_gap() {
         offer(1, id);
         part(1, 0, new byte[300]);
-        assertThat(host.said).containsExactly(request(0, PART), request(300, 300));
+        assertThat(host.controlMessages).containsExactly(request(0, PART), request(300, 300));
     }
 
     @Test
     void a_missing_part_is_requested_again_after_a_timeout() {
         offer(1, id);
         pass(receiver.dueNanos() - now - 1);
-        assertThat(host.said).hasSize(1);
+        assertThat(host.controlMessages).hasSize(1);
         pass(1);
-        assertThat(host.said).containsExactly(request(0, PART), request(0, PART));
+        assertThat(host.controlMessages).containsExactly(request(0, PART), request(0, PART));
     }
 
     @Test
@@ -95,7 +95,7 @@ class SnapshotReceiverTest {
         part(1, 0, new byte[BYTES]);
         assertThat(host.toInstall).containsExactly(id);
         pass(receiver.dueNanos() - now);
-        assertThat(host.said).endsWith(request(BYTES, 0), request(BYTES, 0));
+        assertThat(host.controlMessages).endsWith(request(BYTES, 0), request(BYTES, 0));
     }
 
     @Test
@@ -112,7 +112,7 @@ class SnapshotReceiverTest {
     void a_silent_provider_is_retried_while_there_is_no_other() {
         offer(1, id);
         pass(SnapshotReceiver.PROVIDER_NANOS_MAX);
-        assertThat(host.said).containsExactly(request(0, PART), request(0, PART));
+        assertThat(host.controlMessages).containsExactly(request(0, PART), request(0, PART));
     }
 
     @Test
@@ -124,7 +124,7 @@ class SnapshotReceiverTest {
         executed = 50;
         pass(5 * SECOND);
         assertThat(provider()).isOne();
-        assertThat(host.news).containsExactly("started 70");
+        assertThat(host.listenerEvents).containsExactly("started 70");
     }
 
     @Test
@@ -133,12 +133,12 @@ class SnapshotReceiverTest {
         offer(1, id);
         offer(2, id);
         offer(4, other);
-        receiver.onGone(1, new Edge.SnapshotGone(name), now);
+        receiver.onGone(1, new ControlMessage.SnapshotGone(name), now);
         assertThat(provider()).isEqualTo(2);
-        receiver.onGone(2, new Edge.SnapshotGone(name), now);
+        receiver.onGone(2, new ControlMessage.SnapshotGone(name), now);
         assertThat(provider()).isEqualTo(4);
-        receiver.onGone(4, new Edge.SnapshotGone(TransferJob.named(other)), now);
-        assertThat(host.news).containsExactly("started 50", "given up 50", "started 60", "given up 60");
+        receiver.onGone(4, new ControlMessage.SnapshotGone(TransferJob.named(other)), now);
+        assertThat(host.listenerEvents).containsExactly("started 50", "given up 50", "started 60", "given up 60");
         assertThat(store.openWriters).isZero();
 
         offer(1, id);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -15,16 +15,16 @@ import org.junit.jupiter.api.Test;
 class SnapshotRetryTest {
 
     /** Records the snapshots to install. */
-    private static final class Installing implements TransferHost {
+    private static final class Installing implements TransferContext {
         final List<SnapshotStore.Id> installed = new ArrayList<>();
 
         @Override
-        public void say(int to, Edge edge) {
+        public void sendMessage(int to, ControlMessage controlMessage) {
             throw new IllegalStateException("unexpected control message");
         }
 
         @Override
-        public boolean sendBulk(int to, Edge.SnapshotChunk chunk) {
+        public boolean sendBulk(int to, ControlMessage.SnapshotChunk chunk) {
             throw new IllegalStateException("unexpected snapshot chunk");
         }
 
@@ -39,7 +39,7 @@ class SnapshotRetryTest {
         }
 
         @Override
-        public void tell(Consumer<NodeListener> event) {
+        public void notifyListener(Consumer<NodeListener> event) {
             throw new IllegalStateException("unexpected listener event");
         }
     }

@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.peer.ControlMessage;
 import org.junit.jupiter.api.Test;
 
 /** Tests how a member with a snapshot responds to a member that needs one. */
@@ -13,7 +13,7 @@ class SnapshotSenderTest {
 
     private final SnapshotsInMemory store = new SnapshotsInMemory();
     private final SnapshotStore.Id id = store.put(50, new byte[20_000]);
-    private final NotingHost host = new NotingHost();
+    private final RecordingTransferContext host = new RecordingTransferContext();
     private SnapshotSender sender = sender(1L << 30);
 
     private SnapshotSender sender(long rate) {
@@ -21,7 +21,7 @@ class SnapshotSenderTest {
     }
 
     private void request(SnapshotStore.Id of, long offset, int bytes) {
-        sender.onRequest(3, new Edge.SnapshotRequest(TransferJob.named(of), offset, bytes), NOW);
+        sender.onRequest(3, new ControlMessage.SnapshotRequest(TransferJob.named(of), offset, bytes), NOW);
         sender.step(NOW);
     }
 
@@ -31,8 +31,8 @@ class SnapshotSenderTest {
         request(id, 0, PART);
         store.put(70, new byte[10]);
         sender.onMissing(3, 50);
-        Edge offer = new Edge.SnapshotOffer(TransferJob.named(id));
-        assertThat(host.said).containsExactly(offer, offer);
+        ControlMessage offer = new ControlMessage.SnapshotOffer(TransferJob.named(id));
+        assertThat(host.controlMessages).containsExactly(offer, offer);
         assertThat(host.wanted).isEmpty();
     }
 
@@ -40,7 +40,7 @@ class SnapshotSenderTest {
     void a_corrupt_snapshot_is_reported_as_gone_and_a_new_one_is_requested_until_it_exists() {
         store.damaged = true;
         request(id, 15_000, PART);
-        assertThat(host.said).containsExactly(new Edge.SnapshotGone(TransferJob.named(id)));
+        assertThat(host.controlMessages).containsExactly(new ControlMessage.SnapshotGone(TransferJob.named(id)));
         sender.onMissing(3, 9);
         assertThat(host.wanted).containsExactly(true, true);
     }
@@ -57,7 +57,7 @@ class SnapshotSenderTest {
         assertThat(store.openReaders).isOne();
         sender.step(NOW + SnapshotSender.SILENT_NANOS_MAX);
         assertThat(store.openReaders).isZero();
-        assertThat(host.news).containsExactly("started 50", "given up 50", "started 70", "given up 70");
+        assertThat(host.listenerEvents).containsExactly("started 50", "given up 50", "started 70", "given up 70");
     }
 
     @Test

@@ -6,7 +6,7 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,30 +23,30 @@ class SnapshotTransferTest {
     private static final int PART = 1_000;
     private static final long RATE = 1L << 30;
 
-    private record Letter(int from, int to, Edge edge) {}
+    private record SentMessage(int from, int to, ControlMessage controlMessage) {}
 
     /** The fake node of one member. It records calls and routes messages through the test. */
-    private final class Host implements TransferHost {
+    private final class Host implements TransferContext {
         final int node;
         final List<Boolean> wanted = new ArrayList<>();
         final List<SnapshotStore.Id> toInstall = new ArrayList<>();
-        final List<String> news = new ArrayList<>();
+        final List<String> listenerEvents = new ArrayList<>();
 
         Host(int node) {
             this.node = node;
         }
 
         @Override
-        public void say(int to, Edge edge) {
-            post(new Letter(node, to, edge));
+        public void sendMessage(int to, ControlMessage controlMessage) {
+            post(new SentMessage(node, to, controlMessage));
         }
 
         @Override
-        public boolean sendBulk(int to, Edge.SnapshotChunk chunk) {
+        public boolean sendBulk(int to, ControlMessage.SnapshotChunk chunk) {
             if (bulkIsFull) {
                 return false;
             }
-            post(new Letter(node, to, chunk));
+            post(new SentMessage(node, to, chunk));
             return true;
         }
 
@@ -61,29 +61,29 @@ class SnapshotTransferTest {
         }
 
         @Override
-        public void tell(Consumer<NodeListener> event) {
+        public void notifyListener(Consumer<NodeListener> event) {
             event.accept(new NodeListener() {
                 @Override
                 public void snapshotTransferStarted(SnapshotTransfer transfer) {
-                    news.add("started " + transfer.from());
+                    listenerEvents.add("started " + transfer.from());
                 }
 
                 @Override
                 public void snapshotTransferProgress(SnapshotTransfer transfer) {
-                    news.add(transfer.tenths() + " tenths");
+                    listenerEvents.add(transfer.tenths() + " tenths");
                 }
 
                 @Override
                 public void snapshotTransferEnded(SnapshotTransfer transfer, boolean whole) {
-                    news.add("ended " + transfer.from() + (whole ? " whole" : ""));
+                    listenerEvents.add("ended " + transfer.from() + (whole ? " whole" : ""));
                 }
             });
         }
     }
 
-    private final ArrayDeque<Letter> post = new ArrayDeque<>();
-    private final List<Letter> delivered = new ArrayList<>();
-    private Predicate<Letter> lost = letter -> false;
+    private final ArrayDeque<SentMessage> post = new ArrayDeque<>();
+    private final List<SentMessage> delivered = new ArrayList<>();
+    private Predicate<SentMessage> lost = sentMessage -> false;
     private boolean bulkIsFull;
     private long now = 100 * SECOND;
     private long executed;
@@ -100,9 +100,9 @@ class SnapshotTransferTest {
         return new SnapshotSender(node, 1, stores[node], new Throttle(rate, now), rate, PART, hosts[node]);
     }
 
-    private void post(Letter letter) {
-        if (!lost.test(letter)) {
-            post.add(letter);
+    private void post(SentMessage sentMessage) {
+        if (!lost.test(sentMessage)) {
+            post.add(sentMessage);
         }
     }
 
@@ -113,7 +113,7 @@ class SnapshotTransferTest {
     }
 
     /** Simulates a catch-up request to a member whose journal no longer has the requested slots. */
-    private void askForLog(int member) {
+    private void requestLog(int member) {
         SnapshotSender sender = senders[member];
         if (sender != null) {
             sender.onMissing(RECEIVER, executed + 1);
@@ -124,9 +124,9 @@ class SnapshotTransferTest {
     /** Delivers messages and runs all members until no message is pending. */
     private void settle() {
         do {
-            for (Letter letter = post.poll(); letter != null; letter = post.poll()) {
-                delivered.add(letter);
-                deliver(letter);
+            for (SentMessage sentMessage = post.poll(); sentMessage != null; sentMessage = post.poll()) {
+                delivered.add(sentMessage);
+                deliver(sentMessage);
             }
             for (SnapshotSender sender : senders) {
                 if (sender != null) {
@@ -137,16 +137,16 @@ class SnapshotTransferTest {
         } while (!post.isEmpty());
     }
 
-    private void deliver(Letter letter) {
-        SnapshotSender sender = senders[letter.to()];
-        if (letter.edge() instanceof Edge.SnapshotOffer offer) {
-            receiver.onOffer(letter.from(), offer, executed + 1, now);
-        } else if (letter.edge() instanceof Edge.SnapshotChunk chunk) {
-            receiver.onChunk(letter.from(), chunk, now);
-        } else if (letter.edge() instanceof Edge.SnapshotGone gone) {
-            receiver.onGone(letter.from(), gone, now);
-        } else if (letter.edge() instanceof Edge.SnapshotRequest request && sender != null) {
-            sender.onRequest(letter.from(), request, now);
+    private void deliver(SentMessage sentMessage) {
+        SnapshotSender sender = senders[sentMessage.to()];
+        if (sentMessage.controlMessage() instanceof ControlMessage.SnapshotOffer offer) {
+            receiver.onOffer(sentMessage.from(), offer, executed + 1, now);
+        } else if (sentMessage.controlMessage() instanceof ControlMessage.SnapshotChunk chunk) {
+            receiver.onChunk(sentMessage.from(), chunk, now);
+        } else if (sentMessage.controlMessage() instanceof ControlMessage.SnapshotGone gone) {
+            receiver.onGone(sentMessage.from(), gone, now);
+        } else if (sentMessage.controlMessage() instanceof ControlMessage.SnapshotRequest request && sender != null) {
+            sender.onRequest(sentMessage.from(), request, now);
         }
     }
 
@@ -159,8 +159,8 @@ class SnapshotTransferTest {
     private void passAsking(int seconds) {
         for (int i = 0; i < seconds; i++) {
             pass(SECOND);
-            askForLog(1);
-            askForLog(2);
+            requestLog(1);
+            requestLog(2);
         }
     }
 
@@ -170,8 +170,8 @@ class SnapshotTransferTest {
 
     private long bytesFrom(int member) {
         return delivered.stream()
-                .filter(letter -> letter.from() == member)
-                .mapToLong(letter -> letter.edge() instanceof Edge.SnapshotChunk chunk
+                .filter(sentMessage -> sentMessage.from() == member)
+                .mapToLong(sentMessage -> sentMessage.controlMessage() instanceof ControlMessage.SnapshotChunk chunk
                         ? chunk.bytes().length()
                         : 0)
                 .sum();
@@ -183,16 +183,16 @@ class SnapshotTransferTest {
             SnapshotStore.Id id = stores[1].put(executed + 50, content(bytes, bytes));
             pass(0); // Let the receiver notice that execution has advanced.
             pass(2 * SECOND);
-            askForLog(1);
+            requestLog(1);
 
             assertThat(installed()).endsWith(id);
             assertThat(stores[RECEIVER].contents.get(id)).isEqualTo(stores[1].contents.get(id));
             executed = id.slot();
             receiver.installed(id.slot());
         }
-        assertThat(hosts[RECEIVER].news)
+        assertThat(hosts[RECEIVER].listenerEvents)
                 .containsSubsequence("started 1", "1 tenths", "5 tenths", "9 tenths", "ended 1 whole");
-        assertThat(hosts[1].news).containsSubsequence("started 1", "1 tenths", "9 tenths", "ended 1 whole");
+        assertThat(hosts[1].listenerEvents).containsSubsequence("started 1", "1 tenths", "9 tenths", "ended 1 whole");
         assertThat(bytesFrom(1)).as("each byte is sent once").isEqualTo(3 * PART + 1 + 25_400);
     }
 
@@ -201,16 +201,17 @@ class SnapshotTransferTest {
         SnapshotStore.Id id = stores[1].put(50, content(1, 12_345));
         int[] parts = {0};
         // Every other part is lost.
-        lost = letter -> letter.edge() instanceof Edge.SnapshotChunk && ++parts[0] % 2 == 0;
+        lost = sentMessage ->
+                sentMessage.controlMessage() instanceof ControlMessage.SnapshotChunk && ++parts[0] % 2 == 0;
         pass(2 * SECOND);
-        askForLog(1);
+        requestLog(1);
         for (int i = 0; i < 60 && installed().isEmpty(); i++) {
             senders[1] = sender(1, RATE); // The provider also restarts every second.
             pass(SECOND);
         }
         assertThat(installed()).containsExactly(id);
         assertThat(stores[RECEIVER].contents.get(id)).isEqualTo(stores[1].contents.get(id));
-        assertThat(hosts[RECEIVER].news).containsOnlyOnce("started 1");
+        assertThat(hosts[RECEIVER].listenerEvents).containsOnlyOnce("started 1");
     }
 
     @Test
@@ -218,11 +219,13 @@ class SnapshotTransferTest {
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));
         stores[2].put(50, content(1, 20_000));
         int[] parts = {0};
-        lost = letter -> letter.from() == 1 && letter.edge() instanceof Edge.SnapshotChunk && ++parts[0] > 5;
+        lost = sentMessage -> sentMessage.from() == 1
+                && sentMessage.controlMessage() instanceof ControlMessage.SnapshotChunk
+                && ++parts[0] > 5;
         pass(2 * SECOND);
-        askForLog(1);
+        requestLog(1);
         assertThat(bytesFrom(1)).isEqualTo(5 * PART);
-        askForLog(2);
+        requestLog(2);
         for (int i = 0; i < 12; i++) {
             pass(SECOND);
         }
@@ -235,9 +238,11 @@ class SnapshotTransferTest {
         stores[1].put(50, content(1, 20_000));
         SnapshotStore.Id other = stores[2].put(50, content(2, 20_000));
         int[] parts = {0};
-        lost = letter -> letter.from() == 1 && letter.edge() instanceof Edge.SnapshotChunk && ++parts[0] > 5;
+        lost = sentMessage -> sentMessage.from() == 1
+                && sentMessage.controlMessage() instanceof ControlMessage.SnapshotChunk
+                && ++parts[0] > 5;
         pass(2 * SECOND);
-        askForLog(1);
+        requestLog(1);
         passAsking(15);
         assertThat(installed()).containsExactly(other);
         assertThat(bytesFrom(2)).isEqualTo(20_000);
@@ -250,9 +255,9 @@ class SnapshotTransferTest {
         stores[1].damaged = true;
         SnapshotStore.Id sound = stores[2].put(50, content(1, 20_000));
         pass(2 * SECOND);
-        askForLog(1);
+        requestLog(1);
         assertThat(hosts[1].wanted).as("the provider takes a new snapshot").containsExactly(true);
-        askForLog(1);
+        requestLog(1);
         assertThat(hosts[1].wanted)
                 .as("the provider keeps requesting a replacement")
                 .isNotEmpty()
@@ -269,7 +274,7 @@ class SnapshotTransferTest {
         pass(2 * SECOND);
         byte[] rotten = stores[1].contents.values().iterator().next();
         rotten[10_000]++;
-        askForLog(1);
+        requestLog(1);
         assertThat(installed()).isEmpty();
         assertThat(stores[RECEIVER].contents).isEmpty();
         passAsking(3);
@@ -283,7 +288,7 @@ class SnapshotTransferTest {
         pass(2 * SECOND);
         byte[] bytes = stores[1].contents.values().iterator().next();
         bytes[10_000]++;
-        askForLog(1);
+        requestLog(1);
         bytes[10_000]--;
         passAsking(30);
         assertThat(installed()).isEmpty();
@@ -296,7 +301,7 @@ class SnapshotTransferTest {
         SnapshotStore.Id old = stores[1].put(50, content(1, 20_000));
         bulkIsFull = true;
         pass(2 * SECOND);
-        askForLog(1);
+        requestLog(1);
         stores[1].forget(old);
         SnapshotStore.Id next = stores[1].put(70, content(2, 5_000));
         senders[1] = sender(1, RATE);
@@ -311,13 +316,15 @@ class SnapshotTransferTest {
         SnapshotStore.Id old = stores[1].put(50, content(1, 20_000));
         SnapshotSender sender = sender(1, RATE);
         sender.onMissing(RECEIVER, 9);
-        sender.onRequest(RECEIVER, new Edge.SnapshotRequest(TransferJob.named(old), 0, PART), now);
+        sender.onRequest(RECEIVER, new ControlMessage.SnapshotRequest(TransferJob.named(old), 0, PART), now);
         sender.onServed(RECEIVER, 60, now);
         stores[1].forget(old);
         SnapshotStore.Id next = stores[1].put(70, content(2, 20_000));
         post.clear();
         sender.onMissing(RECEIVER, 9);
-        assertThat(post).containsExactly(new Letter(1, RECEIVER, new Edge.SnapshotOffer(TransferJob.named(next))));
+        assertThat(post)
+                .containsExactly(
+                        new SentMessage(1, RECEIVER, new ControlMessage.SnapshotOffer(TransferJob.named(next))));
     }
 
     @Test
@@ -325,7 +332,7 @@ class SnapshotTransferTest {
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));
         bulkIsFull = true;
         pass(2 * SECOND);
-        askForLog(1);
+        requestLog(1);
         stores[1].put(70, content(2, 20_000));
         passAsking(3);
         bulkIsFull = false;
@@ -339,19 +346,19 @@ class SnapshotTransferTest {
         for (int i = 0; i < 20; i++) {
             executed++; // Another member serves the log.
             pass(SECOND / 2);
-            askForLog(1);
+            requestLog(1);
         }
         assertThat(bytesFrom(1)).isZero();
 
         bulkIsFull = true;
         pass(2 * SECOND);
-        askForLog(1);
+        requestLog(1);
         assertThat(receiver.view()).hasSize(1);
         executed = 50;
         pass(SECOND);
         assertThat(receiver.view()).isEmpty();
         assertThat(stores[RECEIVER].openWriters).isZero();
-        askForLog(1);
+        requestLog(1);
         assertThat(receiver.view())
                 .as("the snapshot does not cover the next slot")
                 .isEmpty();
@@ -365,7 +372,7 @@ class SnapshotTransferTest {
         assertThat(receiver.view()).isEmpty();
         assertThat(bytesFrom(1)).isZero();
         stores[RECEIVER].full = false;
-        askForLog(1);
+        requestLog(1);
         assertThat(receiver.view()).as("the retry is delayed").isEmpty();
         passAsking(20);
         assertThat(installed()).containsExactly(id);
@@ -378,13 +385,13 @@ class SnapshotTransferTest {
         senders[1] = sender(1, rate);
         long begun = now;
         pass(2 * SECOND);
-        askForLog(1);
-        Edge.SnapshotId name = receiverName();
+        requestLog(1);
+        ControlMessage.SnapshotId name = receiverName();
         for (int i = 0; i < 1_000; i++) {
             SnapshotSender sender = senders[1];
             if (sender != null) {
                 for (int ahead = 0; ahead < 4; ahead++) { // A second receiver requests parts continuously.
-                    sender.onRequest(2, new Edge.SnapshotRequest(name, (i * 4L + ahead) * PART, PART), now);
+                    sender.onRequest(2, new ControlMessage.SnapshotRequest(name, (i * 4L + ahead) * PART, PART), now);
                 }
             }
             pass(SECOND / 100);
@@ -392,19 +399,21 @@ class SnapshotTransferTest {
         double seconds = (now - begun) / (double) SECOND;
         assertThat(bytesFrom(1)).isBetween((long) (rate * (seconds - 3)), (long) (rate * (seconds + 1)));
         long toFirst = delivered.stream()
-                .filter(letter -> letter.to() == RECEIVER && letter.edge() instanceof Edge.SnapshotChunk)
+                .filter(sentMessage -> sentMessage.to() == RECEIVER
+                        && sentMessage.controlMessage() instanceof ControlMessage.SnapshotChunk)
                 .count();
         long toSecond = delivered.stream()
-                .filter(letter -> letter.to() == 2 && letter.edge() instanceof Edge.SnapshotChunk)
+                .filter(sentMessage ->
+                        sentMessage.to() == 2 && sentMessage.controlMessage() instanceof ControlMessage.SnapshotChunk)
                 .count();
         assertThat(toFirst).isBetween(toSecond * 9 / 10, toSecond * 11 / 10);
     }
 
-    private Edge.SnapshotId receiverName() {
+    private ControlMessage.SnapshotId receiverName() {
         return delivered.stream()
-                .map(Letter::edge)
-                .filter(Edge.SnapshotOffer.class::isInstance)
-                .map(offer -> ((Edge.SnapshotOffer) offer).id())
+                .map(SentMessage::controlMessage)
+                .filter(ControlMessage.SnapshotOffer.class::isInstance)
+                .map(offer -> ((ControlMessage.SnapshotOffer) offer).id())
                 .findFirst()
                 .orElseThrow();
     }
@@ -416,7 +425,7 @@ class SnapshotTransferTest {
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));
         assertThat(sender.lowestNeeded(0)).isEqualTo(Long.MAX_VALUE);
         pass(2 * SECOND);
-        askForLog(1);
+        requestLog(1);
         assertThat(installed()).containsExactly(id);
         assertThat(sender.lowestNeeded(0)).isEqualTo(51);
 
@@ -447,30 +456,31 @@ class SnapshotTransferTest {
         SnapshotSender sender = sender(1, RATE);
         senders[1] = sender;
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));
-        lost = letter -> letter.edge() instanceof Edge.SnapshotChunk chunk && chunk.offset() > 0;
+        lost = sentMessage ->
+                sentMessage.controlMessage() instanceof ControlMessage.SnapshotChunk chunk && chunk.offset() > 0;
         pass(2 * SECOND);
-        askForLog(1);
+        requestLog(1);
         assertThat(sender.view()).hasSize(1);
 
         executed = id.slot(); // The slots came from another member.
         sender.onServed(RECEIVER, 51, now);
         assertThat(sender.view()).isEmpty();
         assertThat(stores[1].openReaders).isZero();
-        assertThat(hosts[1].news).endsWith("ended 1");
+        assertThat(hosts[1].listenerEvents).endsWith("ended 1");
         for (int i = 0; i < 10; i++) {
             pass(10 * SECOND);
             sender.onServed(RECEIVER, 80 + i, now);
         }
-        assertThat(hosts[1].news).containsOnlyOnce("ended 1");
+        assertThat(hosts[1].listenerEvents).containsOnlyOnce("ended 1");
     }
 
     @Test
     void a_member_without_a_recent_enough_snapshot_takes_one() {
-        askForLog(1);
+        requestLog(1);
         assertThat(hosts[1].wanted).containsExactly(false);
         stores[1].put(50, content(1, 10));
         executed = 60;
-        askForLog(1);
+        requestLog(1);
         assertThat(hosts[1].wanted).containsExactly(false, false);
         assertThat(delivered).isEmpty();
     }
@@ -480,12 +490,13 @@ class SnapshotTransferTest {
         SnapshotStore.Id id = stores[1].put(50, content(1, 5_000));
         bulkIsFull = true;
         pass(2 * SECOND);
-        askForLog(1);
-        Edge.SnapshotId name = receiverName();
+        requestLog(1);
+        ControlMessage.SnapshotId name = receiverName();
         Bytes part = Bytes.wrap(new byte[PART]);
-        receiver.onChunk(2, new Edge.SnapshotChunk(name, 0, part), now);
-        receiver.onChunk(1, new Edge.SnapshotChunk(name, PART, part), now);
-        receiver.onChunk(1, new Edge.SnapshotChunk(new Edge.SnapshotId(50, 5_000, 1), 0, part), now);
+        receiver.onChunk(2, new ControlMessage.SnapshotChunk(name, 0, part), now);
+        receiver.onChunk(1, new ControlMessage.SnapshotChunk(name, PART, part), now);
+        receiver.onChunk(
+                1, new ControlMessage.SnapshotChunk(new ControlMessage.SnapshotId(50, 5_000, 1), 0, part), now);
         assertThat(receiver.view().get(0).bytes()).isZero();
         bulkIsFull = false;
         pass(SECOND);

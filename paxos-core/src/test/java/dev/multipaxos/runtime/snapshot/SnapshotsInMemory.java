@@ -21,7 +21,7 @@ final class SnapshotsInMemory implements SnapshotStore {
     final Set<Long> unreadable = new TreeSet<>(); // The slots of snapshots that cannot be read.
     final TreeSet<Long> unread = new TreeSet<>(); // The slots of snapshots whose read has failed.
     int attempts; // The number of readAgain calls.
-    private boolean spoilt; // Whether a reader has detected the corruption.
+    private boolean corruptionDetected; // Whether a reader has detected the corruption.
     int openReaders;
     int openWriters;
     boolean dismissed;
@@ -29,7 +29,7 @@ final class SnapshotsInMemory implements SnapshotStore {
     boolean settleFails;
 
     @Nullable
-    Id tried; // The unverified snapshot.
+    Id unverified; // The unverified snapshot.
 
     Id put(long slot, byte[] content) {
         CRC32C crc = new CRC32C();
@@ -57,7 +57,7 @@ final class SnapshotsInMemory implements SnapshotStore {
 
     @Override
     public @Nullable Id onTrial(int group) {
-        return tried;
+        return unverified;
     }
 
     @Override
@@ -65,13 +65,13 @@ final class SnapshotsInMemory implements SnapshotStore {
         if (settleFails) {
             throw new StorageException(StorageException.Code.IO_FAILED, "input/output error", null);
         }
-        tried = null;
+        unverified = null;
     }
 
     @Override
     public boolean dismiss(Id id, boolean failed) {
         forget(id);
-        tried = null;
+        unverified = null;
         dismissed = true;
         restoreFailed |= failed;
         return true;
@@ -106,12 +106,12 @@ final class SnapshotsInMemory implements SnapshotStore {
             @Override
             public Id commit() {
                 openWriters--;
-                Id before = tried;
+                Id before = unverified;
                 if (before != null) {
                     forget(before);
                 }
                 Id id = put(slot, content.toByteArray());
-                tried = onTrial ? id : null;
+                unverified = onTrial ? id : null;
                 return id;
             }
 
@@ -130,16 +130,16 @@ final class SnapshotsInMemory implements SnapshotStore {
 
     @Override
     public @Nullable Id latest(int group) throws StorageException {
-        if (spoilt) {
-            throw rotten();
+        if (corruptionDetected) {
+            throw corruption();
         }
         return ids.values().stream()
-                .filter(id -> !id.equals(tried))
+                .filter(id -> !id.equals(unverified))
                 .reduce((one, later) -> later)
                 .orElse(null);
     }
 
-    private static StorageException rotten() {
+    private static StorageException corruption() {
         return new StorageException(StorageException.Code.DAMAGED, "checksum mismatch", null);
     }
 
@@ -161,7 +161,7 @@ final class SnapshotsInMemory implements SnapshotStore {
     @Override
     public @Nullable Reader open(Id id) {
         byte[] content = contents.get(id);
-        if (content == null || spoilt) {
+        if (content == null || corruptionDetected) {
             return null;
         }
         openReaders++;
@@ -174,8 +174,8 @@ final class SnapshotsInMemory implements SnapshotStore {
             @Override
             public Bytes read(long offset, int maxBytes) throws StorageException {
                 if (damaged && offset + maxBytes > content.length / 2) {
-                    spoilt = true;
-                    throw rotten();
+                    corruptionDetected = true;
+                    throw corruption();
                 }
                 return Bytes.wrap(content, (int) offset, (int) Math.min(maxBytes, content.length - offset));
             }

@@ -20,18 +20,18 @@ import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.ExecutionEvents;
-import dev.multipaxos.runtime.execution.Interval;
+import dev.multipaxos.runtime.execution.IntervalDigest;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.journal.JournalEvents;
 import dev.multipaxos.runtime.journal.JournalHost;
 import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
-import dev.multipaxos.runtime.journal.Standing;
-import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
@@ -40,7 +40,7 @@ import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
             .withKeepBytes(500)
             .withUnverifiedSnapshotLogBytes(4_000);
 
-    static final Past NEW = new Past(Snapshots.View.NONE, 0, 0, 0, -1);
+    static final InitialSnapshotState NEW = new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, -1);
 
     /** The arguments of a trim call to the storage. */
     record Trim(long upTo, long keepBytes) {}
@@ -106,12 +106,16 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         }
     };
 
-    SnapshottingNode(SnapshotStore store, Retention retention, Past past) {
-        this(store, retention, past, new Standing(), new Stateless());
+    SnapshottingNode(SnapshotStore store, Retention retention, InitialSnapshotState initialSnapshotState) {
+        this(store, retention, initialSnapshotState, new JournalMetadata(), new Stateless());
     }
 
     SnapshottingNode(
-            SnapshotStore store, Retention retention, Past past, Standing standing, StateMachine<Bytes, Bytes> state) {
+            SnapshotStore store,
+            Retention retention,
+            InitialSnapshotState initialSnapshotState,
+            JournalMetadata journalMetadata,
+            StateMachine<Bytes, Bytes> state) {
         Meters meters = new Meters(1, TimeSource.SYSTEM);
         Mailbox<CallEvents> calls = new Mailbox<>(100);
         Execution<Bytes, Bytes> execution =
@@ -119,22 +123,24 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         apply = new Applier(
                 execution,
                 new SnapshotRestorer(store, HeapSnapshots.FOUNDING, execution),
-                past.snapshot().slot(),
+                initialSnapshotState.snapshot().slot(),
                 new CallOutcomes(
                         new ProposalOutcomes(new ClientSession<>(SessionRules.STANDARD.window()), calls),
                         new ClientOutcomes(1_000, calls)),
                 mailbox,
                 meters);
         job = new SnapshotJob(1, HeapSnapshots.FOUNDING, store, mailbox, TimeSource.SYSTEM, meters);
-        JournalWriter writer = new JournalWriter(storage(), 1, standing, new Mailbox<JournalEvents>(100));
+        JournalWriter writer = new JournalWriter(storage(), 1, journalMetadata, new Mailbox<JournalEvents>(100));
         journal = JournalHost.onThread(writer, () -> {});
-        JournalTrim trim = new JournalTrim(1, retention, past, journal, this::lowestNeeded, covered::add);
-        snapshots = new Snapshots(1, retention, past, apply, job, writer, trim, event -> event.accept(listener));
+        JournalTrim trim =
+                new JournalTrim(1, retention, initialSnapshotState, journal, this::lowestNeeded, covered::add);
+        snapshots = new Snapshots(
+                1, retention, initialSnapshotState, apply, job, writer, trim, event -> event.accept(listener));
     }
 
     /** {@return the initial state of a node that started from a snapshot and read it completely} */
-    static Past restored(long slot, long trimmedUpTo) {
-        return new Past(new Snapshots.View(slot, 77), 0, trimmedUpTo, slot, -1);
+    static InitialSnapshotState restored(long slot, long trimmedUpTo) {
+        return new InitialSnapshotState(new Snapshots.View(slot, 77), 0, trimmedUpTo, slot, -1);
     }
 
     private DurableStorage storage() {
@@ -163,7 +169,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     }
 
     /** Records in the journal that all slots up to the given one are chosen. */
-    void vouchFor(long slot) throws StorageException {
+    void recordChosenUpTo(long slot) throws StorageException {
         journal.append(new Record.ChosenUpTo(slot), Ballot.ZERO);
         writeJournal();
     }
@@ -182,9 +188,9 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
 
     /** Requests a snapshot as the application would, without running any task yet. */
     CompletableFuture<Long> ask() {
-        Room room = new Room(10, 1_000);
-        assertThat(room.enter(1, 0)).isTrue();
-        SnapshotCall call = new SnapshotCall(1, room);
+        RequestBudget requestBudget = new RequestBudget(10, 1_000);
+        assertThat(requestBudget.enter(1, 0)).isTrue();
+        SnapshotCall call = new SnapshotCall(1, requestBudget);
         snapshots.ask(call);
         return call.future();
     }
@@ -200,7 +206,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     /** Runs all pending tasks, including those that they trigger. */
     void work() throws StorageException {
         int turns = 0;
-        List<Mail<? super SnapshottingNode>> mail;
+        List<LoopEvent<? super SnapshottingNode>> mail;
         do {
             assertThat(++turns).as("the node becomes idle").isLessThan(10);
             runApplier();
@@ -244,10 +250,10 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     public void onSnapshotReceived(SnapshotStore.Id id) {}
 
     @Override
-    public void onSaid(int to, Edge edge) {}
+    public void onOutgoingMessage(int to, ControlMessage controlMessage) {}
 
     @Override
-    public void onNews(Consumer<NodeListener> event) {}
+    public void onListenerEvent(Consumer<NodeListener> event) {}
 
     @Override
     public void onNotAnswered(ReadTask read) {}
@@ -256,7 +262,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     public void onOpenSessions(List<Long> ids) {}
 
     @Override
-    public void onInterval(Interval interval) {}
+    public void onInterval(IntervalDigest interval) {}
 
     @Override
     public void onInstalled(SnapshotRestorer.Restored snapshot) {}

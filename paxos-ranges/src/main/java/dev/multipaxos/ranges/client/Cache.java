@@ -62,19 +62,19 @@ public final class Cache {
 
     /** {@return the key's page, reflecting every write acknowledged more than the maximum age before this call} */
     public CompletableFuture<Page> get(ByteString key) {
-        return get(key, client.caller.groups.nanoTime(), client.caller.patience());
+        return get(key, client.caller.groups.nanoTime(), client.caller.retryBackoff());
     }
 
-    private CompletableFuture<Page> get(ByteString key, long calledNanos, Patience patience) {
+    private CompletableFuture<Page> get(ByteString key, long calledNanos, RetryBackoff retryBackoff) {
         return client.routes.find(key).thenCompose(place -> {
             Section section = section(place);
             long age = age(section, calledNanos);
             if (age > ageNanos / 2) {
-                CompletableFuture<Void> asked = section.asking.join(() -> askForChanges(place, section, patience));
+                CompletableFuture<Void> asked = section.asking.join(() -> askForChanges(place, section, retryBackoff));
                 if (age > ageNanos || age == Long.MAX_VALUE) {
-                    return asked.thenCompose(answered -> get(key, calledNanos, patience));
+                    return asked.thenCompose(answered -> get(key, calledNanos, retryBackoff));
                 }
-                Futures.leave(asked);
+                Futures.logFailure(asked);
             }
             Page known = known(key, section);
             if (known != null) {
@@ -86,7 +86,7 @@ public final class Cache {
     }
 
     /** Requests a range's changes. The age is measured from when the request was sent. */
-    private CompletableFuture<Void> askForChanges(Routes.Place place, Section section, Patience patience) {
+    private CompletableFuture<Void> askForChanges(Routes.Place place, Section section, RetryBackoff retryBackoff) {
         long askedNanos = client.caller.groups.nanoTime();
         Relied.Builder cached =
                 Relied.newBuilder().setKeys(place.keys().toKeys()).setSince(since(section));
@@ -98,7 +98,7 @@ public final class Cache {
                 .thenCompose(answer -> {
                     if (answer.getStatus() == Status.MOVED) {
                         abandon(place);
-                        return client.getPast(place.range(), place.keys(), answer, patience);
+                        return client.prepareRetry(place.range(), place.keys(), answer, retryBackoff);
                     }
                     confirm(section, answer, askedNanos);
                     return Futures.done();

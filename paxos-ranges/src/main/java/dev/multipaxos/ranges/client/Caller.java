@@ -55,8 +55,8 @@ public final class Caller {
         return groups;
     }
 
-    public Patience patience() {
-        return new Patience(groups, deadline);
+    public RetryBackoff retryBackoff() {
+        return new RetryBackoff(groups, deadline);
     }
 
     long seen() {
@@ -91,8 +91,8 @@ public final class Caller {
     private CompletableFuture<Answer> call(
             int group, Request request, Function<Request, CompletableFuture<Answer>> call) {
         return group == GroupNames.DIRECTORY
-                ? callDirectory(request, call, patience())
-                : callWhenThereIsRoom(request, call, patience()).handle((answer, failure) -> {
+                ? callDirectory(request, call, retryBackoff())
+                : callRetryingOverload(request, call, retryBackoff()).handle((answer, failure) -> {
                     if (failure == null) {
                         seen.accumulateAndGet(answer.getClock(), Math::max);
                         return valid(answer);
@@ -104,28 +104,29 @@ public final class Caller {
     }
 
     /** Retries a request that was rejected by a full queue, which is safe because it was not sent. */
-    private static CompletableFuture<Answer> callWhenThereIsRoom(
-            Request request, Function<Request, CompletableFuture<Answer>> call, Patience patience) {
+    private static CompletableFuture<Answer> callRetryingOverload(
+            Request request, Function<Request, CompletableFuture<Answer>> call, RetryBackoff retryBackoff) {
         return call.apply(request)
-                .exceptionallyCompose(
-                        failure -> Futures.cause(failure) instanceof PaxosException.Overloaded && !patience.isOver()
-                                ? patience.pause().thenCompose(paused -> callWhenThereIsRoom(request, call, patience))
-                                : failedFuture(failure));
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof PaxosException.Overloaded
+                                && !retryBackoff.isOver()
+                        ? retryBackoff.pause().thenCompose(paused -> callRetryingOverload(request, call, retryBackoff))
+                        : failedFuture(failure));
     }
 
     /** Retries while the directory is missing, because hosts need a moment to create it on their first start. */
     private CompletableFuture<Answer> callDirectory(
-            Request request, Function<Request, CompletableFuture<Answer>> call, Patience patience) {
-        return callWhenThereIsRoom(request, call, patience)
+            Request request, Function<Request, CompletableFuture<Answer>> call, RetryBackoff retryBackoff) {
+        return callRetryingOverload(request, call, retryBackoff)
                 .thenApply(Caller::valid)
                 .exceptionallyCompose(failure -> {
                     if (!(Futures.cause(failure) instanceof PaxosException.NotHere)) {
                         return failedFuture(failure);
                     }
-                    return patience.pause(() -> "these hosts have no range directory. Start them with"
+                    return retryBackoff
+                            .pause(() -> "these hosts have no range directory. Start them with"
                                     + " RangeServer.on(…). All initial members must be running for"
                                     + " the first start, and with TLS each needs" + " RangeServer.Builder.tls")
-                            .thenCompose(paused -> callDirectory(request, call, patience));
+                            .thenCompose(paused -> callDirectory(request, call, retryBackoff));
                 });
     }
 
@@ -140,9 +141,9 @@ public final class Caller {
     }
 
     /** {@return the exception for an operation whose timestamp a range keeps rejecting as too far ahead} */
-    static RangesException.WrongClock ahead(int range, Answer answer, Patience patience) {
+    static RangesException.WrongClock ahead(int range, Answer answer, RetryBackoff retryBackoff) {
         return new RangesException.WrongClock(
-                patience.giveUp("the log of range " + range + " is at " + Time.show(answer.getTimestamp())
+                retryBackoff.giveUp("the log of range " + range + " is at " + Time.show(answer.getTimestamp())
                         + ", but the IntervalClock may be more than 5 s ahead of that. Compare the clocks and error"
                         + " bounds of all hosts and of this client"));
     }

@@ -123,7 +123,7 @@ final class Commit {
                                 .setPart(part)))));
         return Futures.all(prepares)
                 .exceptionally(failure -> {
-                    client.finishLater(client.settlement.abort(participants, transaction));
+                    client.finishLater(client.transactionResolver.abort(participants, transaction));
                     throw notCommitted(failure);
                 })
                 .thenCompose(prepared -> {
@@ -168,7 +168,7 @@ final class Commit {
                             .setTimestamp(decided.answer().getTimestamp())
                             .addAllParticipants(decide.getParticipantsList())
                             .build();
-                    client.finishLater(client.settlement.complete(coordinator, commit));
+                    client.finishLater(client.transactionResolver.complete(coordinator, commit));
                     return completedFuture(decided);
                 });
     }
@@ -181,7 +181,7 @@ final class Commit {
                 .filter(one -> one.answer().getStatus() == Status.OK)
                 .map(Outcome::range)
                 .toList();
-        return client.settlement
+        return client.transactionResolver
                 .abort(holding, transaction)
                 .exceptionallyCompose(failure -> failedFuture(notCommitted(failure)));
     }

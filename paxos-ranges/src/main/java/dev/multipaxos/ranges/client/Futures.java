@@ -32,7 +32,7 @@ public final class Futures {
     }
 
     /** Logs the failure of background work that no caller waits for and that is retried later. */
-    public static void leave(CompletableFuture<?> work) {
+    public static void logFailure(CompletableFuture<?> work) {
         var unused = work.exceptionally(failure -> {
             Throwable cause = cause(failure);
             if (cause instanceof PaxosException) {

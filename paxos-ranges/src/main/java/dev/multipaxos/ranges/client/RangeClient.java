@@ -25,31 +25,31 @@ public final class RangeClient {
 
     final Caller caller;
     final Routes routes;
-    final Settlement settlement;
+    final TransactionResolver transactionResolver;
 
     /** Transactions whose outcome has been returned to the caller but that are not yet finished in all ranges. */
     private final Set<CompletableFuture<?>> finishing = ConcurrentHashMap.newKeySet();
 
-    private final Map<Integer, SharedCall<Answer>> hearings = new ConcurrentHashMap<>();
+    private final Map<Integer, SharedCall<Answer>> clockAdvances = new ConcurrentHashMap<>();
 
     public RangeClient(Caller caller) {
         this.caller = caller;
         this.routes = new Routes(caller);
-        this.settlement = new Settlement(caller);
+        this.transactionResolver = new TransactionResolver(caller);
     }
 
-    public Work transaction() {
-        return new Work(this);
+    public ClientTransaction transaction() {
+        return new ClientTransaction(this);
     }
 
     /** {@return a view that includes everything that this client has written or read} */
-    public Sight view() {
-        return new Sight(this, 0);
+    public SnapshotRead view() {
+        return new SnapshotRead(this, 0);
     }
 
     /** {@return a view that may be up to the given age and reads from the nearest members} */
-    public Sight view(Duration maxAge) {
-        return new Sight(this, Math.max(1, TimeUnit.MICROSECONDS.convert(maxAge)));
+    public SnapshotRead view(Duration maxAge) {
+        return new SnapshotRead(this, Math.max(1, TimeUnit.MICROSECONDS.convert(maxAge)));
     }
 
     /**
@@ -58,44 +58,46 @@ public final class RangeClient {
      */
     public CompletableFuture<Page> get(ByteString key) {
         Set<Long> met = new HashSet<>();
-        Predicate<Holder> isPassed = holder -> met.add(holder.getTransaction()) && met.size() > 1;
-        return newest(Span.of(key), 1, Groups.Reach.LINEARIZABLE, isPassed, caller.patience())
-                .thenCompose(page ->
-                        caller.time.awaitPast(page.newest(), caller.patience()).thenApply(past -> page));
+        Predicate<Holder> canIgnore = holder -> met.add(holder.getTransaction()) && met.size() > 1;
+        return newest(Span.of(key), 1, Groups.Reach.LINEARIZABLE, canIgnore, caller.retryBackoff())
+                .thenCompose(page -> caller.time
+                        .awaitPast(page.newest(), caller.retryBackoff())
+                        .thenApply(past -> page));
     }
 
     /**
      * Reads the newest versions that are final.
      *
-     * @param isPassed returns true for a held write that the read need not wait for
+     * @param canIgnore returns true for a held write that the read need not wait for
      */
     CompletableFuture<Page> newest(
-            Span keys, int limit, Groups.Reach reach, Predicate<Holder> isPassed, Patience patience) {
+            Span keys, int limit, Groups.Reach reach, Predicate<Holder> canIgnore, RetryBackoff retryBackoff) {
         return routes.find(keys.start()).thenCompose(place -> {
             Span asked = keys.below(place.keys().end());
             Read.Builder read = Read.newBuilder().setKeys(asked.toKeys()).setLimit(limit);
             return caller.read(place.range(), reach, Request.newBuilder().setRead(read))
                     .thenCompose(answer -> {
                         if (answer.getStatus() == Status.OK
-                                && (!answer.hasHolder() || isPassed.test(answer.getHolder()))) {
+                                && (!answer.hasHolder() || canIgnore.test(answer.getHolder()))) {
                             return completedFuture(Page.of(asked, answer));
                         }
-                        return getPast(place.range(), asked, answer, patience)
-                                .thenCompose(
-                                        past -> newest(keys, limit, Groups.Reach.LINEARIZABLE, isPassed, patience));
+                        return prepareRetry(place.range(), asked, answer, retryBackoff)
+                                .thenCompose(past ->
+                                        newest(keys, limit, Groups.Reach.LINEARIZABLE, canIgnore, retryBackoff));
                     });
         });
     }
 
     /** Refreshes the route of moved keys or resolves the holder of held keys, then backs off before the retry. */
-    CompletableFuture<Void> getPast(int range, Span keys, Answer answer, Patience patience) {
+    CompletableFuture<Void> prepareRetry(int range, Span keys, Answer answer, RetryBackoff retryBackoff) {
         if (answer.hasHolder()) {
-            return settlement
-                    .onHindered(range, answer.getHolder(), patience)
-                    .thenCompose(asked -> patience.pause(() -> Settlement.describe(range, answer.getHolder())));
+            return transactionResolver
+                    .onBlocked(range, answer.getHolder(), retryBackoff)
+                    .thenCompose(
+                            asked -> retryBackoff.pause(() -> TransactionResolver.describe(range, answer.getHolder())));
         }
         routes.forget(range);
-        return patience.pause(() -> moved(range, keys.toString()));
+        return retryBackoff.pause(() -> moved(range, keys.toString()));
     }
 
     static String moved(int range, String keys) {
@@ -105,19 +107,19 @@ public final class RangeClient {
     }
 
     /** Advances a range's clock with one log entry, shared by all views that wait for it (R8). */
-    CompletableFuture<Answer> hear(int range) {
-        SharedCall<Answer> hearing = hearings.computeIfAbsent(range, key -> new SharedCall<>());
+    CompletableFuture<Answer> advanceClock(int range) {
+        SharedCall<Answer> hearing = clockAdvances.computeIfAbsent(range, key -> new SharedCall<>());
         return hearing.join(
                 () -> caller.proposeTimed(range, Request.newBuilder().setHear(Nothing.getDefaultInstance()))
                         .exceptionallyCompose(failure -> failedFuture(Commit.notCommitted(failure)))
-                        .whenComplete((answer, failure) -> hearings.remove(range, hearing)));
+                        .whenComplete((answer, failure) -> clockAdvances.remove(range, hearing)));
     }
 
     /** Finishes a transaction in the background, after the call has returned. */
     @SuppressWarnings("CollectionUndefinedEquality") // Futures are deliberately compared by identity.
     void finishLater(CompletableFuture<?> rest) {
         finishing.add(rest);
-        Futures.leave(rest.whenComplete((result, failure) -> finishing.remove(rest)));
+        Futures.logFailure(rest.whenComplete((result, failure) -> finishing.remove(rest)));
     }
 
     /** {@return a future that completes when the transactions now finishing in the background are done} */

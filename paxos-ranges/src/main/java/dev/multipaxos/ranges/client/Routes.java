@@ -25,7 +25,7 @@ final class Routes {
 
     // These are guarded by this.
     private final NavigableMap<ByteString, Place> byStart = new TreeMap<>(Span.ORDER);
-    private boolean isInDoubt;
+    private boolean wasInvalidated;
 
     Routes(Caller caller) {
         this.caller = caller;
@@ -47,21 +47,21 @@ final class Routes {
     /** Invalidates the route to a range that has reported that it does not own the requested keys. */
     synchronized void forget(int range) {
         byStart.values().removeIf(place -> place.range() == range);
-        isInDoubt = true;
+        wasInvalidated = true;
     }
 
     /** The lookup is linearizable only after an invalidation, so a new client does not need a directory quorum. */
     private CompletableFuture<Void> lookUp(ByteString key) {
         return caller.read(
                         GroupNames.DIRECTORY,
-                        takeDoubt() ? Groups.Reach.LINEARIZABLE : Groups.Reach.LEADER,
+                        consumeInvalidation() ? Groups.Reach.LINEARIZABLE : Groups.Reach.LEADER,
                         Request.newBuilder().setLookup(key))
                 .thenAccept(this::learn);
     }
 
-    private synchronized boolean takeDoubt() {
-        boolean was = isInDoubt;
-        isInDoubt = false;
+    private synchronized boolean consumeInvalidation() {
+        boolean was = wasInvalidated;
+        wasInvalidated = false;
         return was;
     }
 

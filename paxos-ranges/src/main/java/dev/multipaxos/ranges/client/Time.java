@@ -25,22 +25,22 @@ final class Time {
 
     // The maximum round-trip time of a usable reading, and the maximum number of attempts.
     private static final long TRIP_NANOS_MAX = 1_000_000_000;
-    private static final int ASKED_MAX = 8;
+    private static final int ATTEMPTS_MAX = 8;
 
     /** True time was within the interval at some moment between the two monotonic times. */
     private record Reading(Interval interval, long askedNanos, long answeredNanos) {}
 
     private final Groups groups;
     private final @Nullable Supplier<Interval> own;
-    private final Supplier<CompletableFuture<Interval>> lender;
+    private final Supplier<CompletableFuture<Interval>> remoteClock;
     private volatile @Nullable Reading last;
-    private final SharedCall<Reading> borrowing = new SharedCall<>();
+    private final SharedCall<Reading> remoteRead = new SharedCall<>();
     private volatile long tripNanos; // round-trip time of the last request
 
-    Time(Groups groups, @Nullable Supplier<Interval> own, Supplier<CompletableFuture<Interval>> lender) {
+    Time(Groups groups, @Nullable Supplier<Interval> own, Supplier<CompletableFuture<Interval>> remoteClock) {
         this.groups = groups;
         this.own = own;
-        this.lender = lender;
+        this.remoteClock = remoteClock;
     }
 
     /** {@return the current time; with an unbounded clock only {@code latest} is meaningful, and it is an estimate} */
@@ -51,7 +51,7 @@ final class Time {
             if (reading == null || reading.interval().getBounded()) {
                 return next.thenApply(this::now);
             }
-            Futures.leave(next); // An estimate is enough, so the caller does not wait for the directory.
+            Futures.logFailure(next); // An estimate is enough, so the caller does not wait for the directory.
         }
         return completedFuture(now(reading));
     }
@@ -66,19 +66,19 @@ final class Time {
         Supplier<Interval> clock = own;
         return clock != null
                 ? take(() -> Futures.done().thenApply(nothing -> clock.get())).thenApply(this::keep)
-                : borrowing.join(() -> borrow(ASKED_MAX));
+                : remoteRead.join(() -> readRemoteClock(ATTEMPTS_MAX));
     }
 
     /** Retries after a slow response, whose upper bound may be far ahead and would delay all later writers. */
-    private CompletableFuture<Reading> borrow(int triesLeft) {
-        return take(lender).thenCompose(reading -> {
+    private CompletableFuture<Reading> readRemoteClock(int triesLeft) {
+        return take(remoteClock).thenCompose(reading -> {
             long usualNanos = Math.min(2 * tripNanos + BOUNDED_NANOS, TRIP_NANOS_MAX);
             tripNanos = reading.answeredNanos() - reading.askedNanos();
             if (tripNanos <= usualNanos || !reading.interval().getBounded()) {
                 return completedFuture(keep(reading));
             }
             return triesLeft > 1
-                    ? borrow(triesLeft - 1)
+                    ? readRemoteClock(triesLeft - 1)
                     : failedFuture(new PaxosException.Unavailable(
                             "reading the time from the hosts takes " + tripNanos / 1_000_000
                                     + " ms, which makes the error bound too wide. Try again, or give this client a"
@@ -112,29 +112,29 @@ final class Time {
      * so that any later operation gets a higher one. If the clock fails meanwhile, the wait extrapolates from the last
      * reading.
      */
-    CompletableFuture<Void> awaitPast(long timestamp, Patience patience) {
+    CompletableFuture<Void> awaitPast(long timestamp, RetryBackoff retryBackoff) {
         Reading reading = last;
         if (reading == null) {
-            return renew().thenCompose(first -> awaitPast(timestamp, patience));
+            return renew().thenCompose(first -> awaitPast(timestamp, retryBackoff));
         }
         if (isOld(reading) && !reading.interval().getBounded()) {
-            Futures.leave(renew());
+            Futures.logFailure(renew());
         }
         long leftMicros = timestamp - now(reading).getEarliest();
         if (!reading.interval().getBounded() || leftMicros < 0) {
             return Futures.done();
         }
         if (isOld(reading)) {
-            Futures.leave(renew());
+            Futures.logFailure(renew());
         }
-        if (patience.isOver()) {
-            return failedFuture(new RangesException.WrongClock(patience.giveUp("the timestamp " + show(timestamp)
+        if (retryBackoff.isOver()) {
+            return failedFuture(new RangesException.WrongClock(retryBackoff.giveUp("the timestamp " + show(timestamp)
                     + " is not certainly in the past, because the time may be as early as "
                     + show(timestamp - leftMicros)
                     + ". Compare the clocks and error bounds of all hosts, or use IntervalClock.hybrid()")));
         }
         return groups.sleep(Math.min(leftMicros + 1, BOUNDED_NANOS / 1_000) * 1_000)
-                .thenCompose(slept -> awaitPast(timestamp, patience));
+                .thenCompose(slept -> awaitPast(timestamp, retryBackoff));
     }
 
     static Instant show(long micros) {

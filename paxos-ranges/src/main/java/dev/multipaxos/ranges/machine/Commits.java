@@ -35,7 +35,7 @@ final class Commits {
     }
 
     static Answer.Builder prepare(RangeState state, Prepare prepare) {
-        if (state.holds.has(prepare.getTransaction())) {
+        if (state.preparedTransactions.has(prepare.getTransaction())) {
             return Messages.invalid("transaction " + prepare.getTransaction() + " is prepared already");
         }
         Answer.Builder refusal = certify(state, prepare.getPart());
@@ -48,7 +48,7 @@ final class Commits {
                 .setCoordinator(prepare.getCoordinator())
                 .setEnd(timestamp + PREPARED_MICROS)
                 .build();
-        state.holds.add(Held.newBuilder()
+        state.preparedTransactions.add(Held.newBuilder()
                 .setHolder(holder)
                 .setTimestamp(timestamp)
                 .setPart(prepare.getPart())
@@ -75,9 +75,9 @@ final class Commits {
     }
 
     static Answer.Builder finish(RangeState state, Decision decision) {
-        Held held = state.holds.remove(decision.getTransaction());
+        Held held = state.preparedTransactions.remove(decision.getTransaction());
         if (held != null && decision.getTimestamp() > 0) {
-            state.hear(decision.getTimestamp()); // The next user of the keys must get a higher timestamp (R3).
+            state.advanceClock(decision.getTimestamp()); // The next user of the keys must get a higher timestamp (R3).
             state.write(held.getPart(), decision.getTimestamp());
         }
         return Messages.answer(Status.OK);
@@ -114,7 +114,7 @@ final class Commits {
             if (changed != null) {
                 return Messages.answer(Status.CHANGED).addKeys(changed);
             }
-            Held writer = state.holds.writer(keys);
+            Held writer = state.preparedTransactions.writer(keys);
             if (writer != null) {
                 return held(keys.start(), writer);
             }
@@ -124,8 +124,10 @@ final class Commits {
             if (!state.span.contains(key)) {
                 return Messages.answer(Status.MOVED);
             }
-            Held writer = state.holds.writer(key);
-            Held other = writer != null ? writer : state.holds.reader(key); // A held read also conflicts (R2).
+            Held writer = state.preparedTransactions.writer(key);
+            Held other = writer != null
+                    ? writer
+                    : state.preparedTransactions.reader(key); // A held read also conflicts (R2).
             if (other != null) {
                 return held(key, other);
             }

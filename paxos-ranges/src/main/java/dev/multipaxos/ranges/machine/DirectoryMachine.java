@@ -170,13 +170,13 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
             }
             case TRANSFERS -> transfers.values().stream().limit(PAGE).forEach(answer::addTransfers);
             case KNOWS -> answer.setStatus(knows(query.getKnows()) ? Status.OK : Status.DONE);
-            case NOW -> tellTime(answer);
+            case NOW -> readClock(answer);
             default -> answer = Messages.invalid(query.getKindCase() + " is no query of the directory");
         }
         return answer.build();
     }
 
-    private void tellTime(Answer.Builder answer) {
+    private void readClock(Answer.Builder answer) {
         try {
             answer.setNow(clock.get());
         } catch (RuntimeException e) {

@@ -76,7 +76,7 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
         if (command.getTime() > logTime + AHEAD_MICROS_MAX) {
             return Messages.answer(Status.AHEAD).setTimestamp(logTime);
         }
-        state.hear(Math.max(command.getTime(), command.getSeen()));
+        state.advanceClock(Math.max(command.getTime(), command.getSeen()));
         if (command.getTime() == 0) {
             state.followLog(logTime);
         }

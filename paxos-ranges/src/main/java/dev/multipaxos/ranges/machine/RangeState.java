@@ -35,7 +35,7 @@ final class RangeState {
     private static final int DIGESTED_BYTES_MAX = 4 << 20;
 
     final Versions versions = new Versions();
-    final Holds holds = new Holds();
+    final PreparedTransactions preparedTransactions = new PreparedTransactions();
     final RecentWrites recent = new RecentWrites();
 
     /** The commits that this range coordinated, kept until all other participants have finished them. */
@@ -67,7 +67,7 @@ final class RangeState {
         this.span = span;
     }
 
-    void hear(long timestamp) {
+    void advanceClock(long timestamp) {
         clock = Math.max(clock, timestamp);
     }
 
@@ -77,9 +77,9 @@ final class RangeState {
      * log time, and short compared with a jump of log time.
      */
     void followLog(long logTime) {
-        hear(logTime);
+        advanceClock(logTime);
         if (logTime - markedLogTime >= STEP_MICROS_MIN) {
-            hear(markedClock + Math.min(logTime - markedLogTime, STEP_MICROS_MAX) * 9 / 10);
+            advanceClock(markedClock + Math.min(logTime - markedLogTime, STEP_MICROS_MAX) * 9 / 10);
             markedClock = clock;
             markedLogTime = logTime;
         }
@@ -91,8 +91,8 @@ final class RangeState {
     }
 
     /** {@return the timestamp at or below which no new version can appear in a span (R1)} */
-    long sure(Span keys) {
-        Held writer = holds.writer(keys);
+    long safeTimestamp(Span keys) {
+        Held writer = preparedTransactions.writer(keys);
         return writer == null ? clock : writer.getTimestamp() - 1;
     }
 
@@ -117,7 +117,7 @@ final class RangeState {
         List<Version> all = versions.copy();
         return Messages.snapshot(
                 head().setVersions(all.size()).build(),
-                List.of(List.copyOf(holds.all()), List.copyOf(decided.values()), all));
+                List.of(List.copyOf(preparedTransactions.all()), List.copyOf(decided.values()), all));
     }
 
     private RangeHead.Builder head() {
@@ -136,7 +136,7 @@ final class RangeState {
                 .setMarkedLogTime(markedLogTime)
                 .setCompleteFrom(versions.completeFrom())
                 .setOwned(owned)
-                .setHeld(holds.all().size())
+                .setHeld(preparedTransactions.all().size())
                 .setDecisions(decided.size());
     }
 
@@ -156,7 +156,7 @@ final class RangeState {
         state.sealedAt = owned.hasSealedAt() ? OptionalLong.of(owned.getSealedAt()) : OptionalLong.empty();
         state.recent.missed(state.clock);
         for (int left = head.getHeld(); left > 0; left--) {
-            state.holds.add(Messages.next(in, Held.parser()));
+            state.preparedTransactions.add(Messages.next(in, Held.parser()));
         }
         for (int left = head.getDecisions(); left > 0; left--) {
             Decision decision = Messages.next(in, Decision.parser());

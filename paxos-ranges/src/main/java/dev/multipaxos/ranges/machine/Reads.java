@@ -28,12 +28,14 @@ final class Reads {
         if (!state.span.contains(keys) && !wasHereAt(state, keys, read)) {
             return Messages.answer(Status.MOVED);
         }
-        long at = read.getAt() == 0 || read.getOrLater() ? Math.max(read.getAt(), state.sure(keys)) : read.getAt();
+        long at = read.getAt() == 0 || read.getOrLater()
+                ? Math.max(read.getAt(), state.safeTimestamp(keys))
+                : read.getAt();
         if (at > state.clock) {
             return Messages.answer(Status.BEHIND); // A commit may still get a timestamp at or below the read's (R8).
         }
-        Held writer = state.holds.writer(keys);
-        if (writer != null && (writer.getTimestamp() <= at || state.sure(keys) < state.horizon())) {
+        Held writer = state.preparedTransactions.writer(keys);
+        if (writer != null && (writer.getTimestamp() <= at || state.safeTimestamp(keys) < state.horizon())) {
             return Messages.answer(Status.HELD).setHolder(writer.getHolder());
         }
         if (at < state.horizon()) {
@@ -83,12 +85,12 @@ final class Reads {
         }
         List<ByteString> changed = Stream.concat(
                         state.recent.above(cached.getSince(), keys).map(Version::getKey),
-                        state.holds.writesIn(keys).keySet().stream())
+                        state.preparedTransactions.writesIn(keys).keySet().stream())
                 .distinct()
                 .toList();
         boolean canTell = state.recent.reachesBackTo(cached.getSince())
                 && changed.stream().mapToLong(ByteString::size).sum() <= PAGE_BYTES;
         return (canTell ? Messages.answer(Status.OK).addAllKeys(changed) : Messages.answer(Status.FORGOTTEN))
-                .setTimestamp(state.sure(keys));
+                .setTimestamp(state.safeTimestamp(keys));
     }
 }

@@ -26,7 +26,9 @@ final class Summaries {
                 .setCalls(traffic.calls())
                 .setHasOldVersions(state.versions.hasOld())
                 .setTransferring(state.isTransferring());
-        state.holds.all().stream().limit(LISTED_MAX).forEach(held -> summary.addHolders(held.getHolder()));
+        state.preparedTransactions.all().stream()
+                .limit(LISTED_MAX)
+                .forEach(held -> summary.addHolders(held.getHolder()));
         state.decided.values().stream().limit(LISTED_MAX).forEach(summary::addDecisions);
         ByteString middle = null;
         if (measure == Measure.BYTES && !state.span.isEmpty()) {

@@ -47,10 +47,10 @@ final class TransferSteps {
         }
         Span keys = given(state);
         Answer.Builder piece = Messages.answer(Status.OK)
-                .setTimestamp(state.sure(keys))
+                .setTimestamp(state.safeTimestamp(keys))
                 .setCompleteFrom(state.versions.completeFrom());
         if (state.sealedAt.isPresent()) {
-            Held held = state.holds.anybody(keys);
+            Held held = state.preparedTransactions.anyHolder(keys);
             if (held != null) {
                 return Messages.answer(Status.HELD).setHolder(held.getHolder());
             }
@@ -157,7 +157,7 @@ final class TransferSteps {
         if (answer.getStatus() == Status.OK) {
             Transfer transfer = requireNonNull(state.taking).getTransfer();
             Span keys = Span.of(transfer.getKeys());
-            state.hear(giversClock); // No version may appear below a timestamp already read at the source.
+            state.advanceClock(giversClock); // No version may appear below a timestamp already read at the source.
             state.versions.lackBelow(Math.min(last.getCompleteFrom(), state.clock));
             state.recent.missed(state.clock);
             state.span = state.span.isEmpty() ? keys : new Span(state.span.start(), keys.end());

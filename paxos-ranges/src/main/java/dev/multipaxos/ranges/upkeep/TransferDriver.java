@@ -6,8 +6,8 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
-import dev.multipaxos.ranges.client.Patience;
-import dev.multipaxos.ranges.client.Settlement;
+import dev.multipaxos.ranges.client.RetryBackoff;
+import dev.multipaxos.ranges.client.TransactionResolver;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
 import dev.multipaxos.ranges.proto.RangesProto.Export;
@@ -52,7 +52,7 @@ final class TransferDriver {
     private @Nullable Answer firstPiece;
 
     /** The backoff that starts when keys are found to be still held after the seal. */
-    private @Nullable Patience draining;
+    private @Nullable RetryBackoff draining;
 
     TransferDriver(Caller caller, Hosting hosting, Transfer transfer) {
         this.caller = caller;
@@ -62,13 +62,13 @@ final class TransferDriver {
 
     CompletableFuture<Void> run() {
         return transfer.getBegun()
-                ? goOn()
+                ? resume()
                 : hosting.create(transfer.getTo())
                         .thenAccept(created -> {})
                         .exceptionallyCompose(this::cancelIfRefused)
                         .thenCompose(created ->
                                 step(GroupNames.DIRECTORY, Request.newBuilder().setBegin(transfer.getId())))
-                        .thenCompose(begun -> unlessDone(begun, this::goOn));
+                        .thenCompose(begun -> unlessDone(begun, this::resume));
     }
 
     /** Cancels a split that the hosts lack capacity for, because it would block the merge that frees capacity. */
@@ -81,9 +81,9 @@ final class TransferDriver {
                 .thenCompose(cancelled -> failedFuture(failure));
     }
 
-    private CompletableFuture<Void> goOn() {
+    private CompletableFuture<Void> resume() {
         long id = transfer.getId();
-        return (transfer.getSwitched() ? Futures.done() : handOver())
+        return (transfer.getSwitched() ? Futures.done() : moveKeys())
                 .thenCompose(opened ->
                         step(GroupNames.DIRECTORY, Request.newBuilder().setSwitch(id)))
                 .thenCompose(switched ->
@@ -98,7 +98,7 @@ final class TransferDriver {
     }
 
     /** Completes when the receiver has the keys. Neither range responds DONE before that. */
-    private CompletableFuture<Void> handOver() {
+    private CompletableFuture<Void> moveKeys() {
         token = caller.groups().random();
         return step(transfer.getTo(), Request.newBuilder().setExpect(arrival()))
                 .thenCompose(expected -> unlessDone(expected, () -> {
@@ -165,11 +165,12 @@ final class TransferDriver {
     }
 
     private CompletableFuture<Void> drain(Holder holder) {
-        Patience patience = draining == null ? caller.patience() : draining;
-        draining = patience;
-        return new Settlement(caller)
-                .onHindered(transfer.getFrom(), holder, patience)
-                .thenCompose(asked -> patience.pause(() -> Settlement.describe(transfer.getFrom(), holder)))
+        RetryBackoff retryBackoff = draining == null ? caller.retryBackoff() : draining;
+        draining = retryBackoff;
+        return new TransactionResolver(caller)
+                .onBlocked(transfer.getFrom(), holder, retryBackoff)
+                .thenCompose(
+                        asked -> retryBackoff.pause(() -> TransactionResolver.describe(transfer.getFrom(), holder)))
                 .thenCompose(paused -> round());
     }
 

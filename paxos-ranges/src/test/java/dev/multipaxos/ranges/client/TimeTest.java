@@ -36,12 +36,12 @@ class TimeTest {
                 completedFuture(answer.addRoutes(
                         Route.newBuilder().setKeys(Span.ALL.toKeys()).setRange(1)));
             case READ -> completedFuture(answer.setTimestamp(WRITTEN_MICROS).setNewest(WRITTEN_MICROS));
-            default -> tellTime();
+            default -> timeResponse();
         };
     }
 
     /** Returns the time as of the end of the round trip. */
-    private CompletableFuture<Answer.Builder> tellTime() {
+    private CompletableFuture<Answer.Builder> timeResponse() {
         groups.nanos += (tripsMillis.size() > 1 ? tripsMillis.remove() : tripsMillis.element()) * 1_000_000;
         long micros = groups.nanos / 1_000;
         return completedFuture(Answer.newBuilder()
@@ -70,7 +70,7 @@ class TimeTest {
     @Test
     void a_view_ends_only_after_the_timestamps_it_has_read_are_certainly_in_the_past() {
         tripsMillis.add(0L);
-        Sight view = new RangeClient(caller).view();
+        SnapshotRead view = new RangeClient(caller).view();
         view.read(Span.ALL, 1).thenCompose(page -> view.end()).join();
         assertThat(groups.nanos / 1_000).isGreaterThan(WRITTEN_MICROS + 1_000);
     }

@@ -25,114 +25,114 @@ class TransferStepsTest {
             .setKeys(Span.ALL.from(bytes("m")).toKeys())
             .build();
 
-    private final LocalRange giver = new LocalRange(1);
-    private final LocalRange taker = new LocalRange(2);
+    private final LocalRange source = new LocalRange(1);
+    private final LocalRange target = new LocalRange(2);
 
     private static Arrival.Builder arrival(long token) {
         return Arrival.newBuilder().setTransfer(SPLIT).setToken(token);
     }
 
     private void begin() {
-        taker.apply(Request.newBuilder().setExpect(arrival(7)));
-        giver.apply(Request.newBuilder().setOffer(SPLIT));
+        target.apply(Request.newBuilder().setExpect(arrival(7)));
+        source.apply(Request.newBuilder().setOffer(SPLIT));
     }
 
     /** Copies the versions newer than the given timestamp, and returns the first piece. */
     private Answer copy(long since) {
         Export.Builder export = Export.newBuilder().setTransfer(1).setSince(since);
-        Answer first = giver.query(Request.newBuilder().setExport(export));
+        Answer first = source.query(Request.newBuilder().setExport(export));
         for (Answer piece = first; ; ) {
-            taker.apply(Request.newBuilder().setReceive(arrival(7).addAllVersions(piece.getVersionsList())));
+            target.apply(Request.newBuilder().setReceive(arrival(7).addAllVersions(piece.getVersionsList())));
             if (!piece.hasRest()) {
                 return first;
             }
-            piece = giver.query(Request.newBuilder().setExport(export.setAfter(piece.getRest())));
+            piece = source.query(Request.newBuilder().setExport(export.setAfter(piece.getRest())));
         }
     }
 
     private void handOver(long since) {
-        giver.apply(Request.newBuilder().setSeal(1));
+        source.apply(Request.newBuilder().setSeal(1));
         Answer last = copy(since);
         assertThat(last.getDrained()).isTrue();
-        taker.apply(Request.newBuilder()
+        target.apply(Request.newBuilder()
                 .setSeen(last.getClock())
                 .setOpen(arrival(7).setCompleteFrom(last.getCompleteFrom())));
     }
 
     @Test
     void a_key_that_is_deleted_during_a_long_transfer_stays_deleted() {
-        giver.put("x", "1");
+        source.put("x", "1");
         begin();
         long copied = copy(0).getTimestamp();
-        giver.put("x", null);
-        giver.pass(120);
+        source.put("x", null);
+        source.pass(120);
         handOver(copied);
-        assertThat(taker.value("x", 0)).isNull();
+        assertThat(target.value("x", 0)).isNull();
 
-        giver.apply(Request.newBuilder().setDrop(1));
-        assertThat(giver.describe(Measure.NOTHING).getBytes()).isZero();
-        assertThat(taker.describe(Measure.NOTHING).getBytes()).isZero();
+        source.apply(Request.newBuilder().setDrop(1));
+        assertThat(source.describe(Measure.NOTHING).getBytes()).isZero();
+        assertThat(target.describe(Measure.NOTHING).getBytes()).isZero();
     }
 
     @Test
     void the_versions_of_one_key_may_fill_several_pieces() {
         String padding = "x".repeat(Reads.PAGE_BYTES / 2);
         List<Long> timestamps = IntStream.range(0, 7)
-                .mapToObj(count -> giver.put("x", count + padding))
+                .mapToObj(count -> source.put("x", count + padding))
                 .toList();
         begin();
         handOver(0);
         for (int count = 0; count < 7; count++) {
-            assertThat(taker.value("x", timestamps.get(count))).isEqualTo(count + padding);
+            assertThat(target.value("x", timestamps.get(count))).isEqualTo(count + padding);
         }
     }
 
     @Test
     void versions_that_the_source_collected_early_are_reported_as_forgotten_by_the_target() {
         String value = "x".repeat(1 << 20);
-        long first = giver.put("x", "1");
-        giver.put("x", "2");
-        IntStream.range(0, 40).forEach(count -> giver.put("a", value));
+        long first = source.put("x", "1");
+        source.put("x", "2");
+        IntStream.range(0, 40).forEach(count -> source.put("a", value));
         begin();
         handOver(0);
-        assertThat(taker.read("x", first).getStatus()).isEqualTo(Status.FORGOTTEN);
+        assertThat(target.read("x", first).getStatus()).isEqualTo(Status.FORGOTTEN);
     }
 
     @Test
     void sealed_keys_can_be_read_only_at_timestamps_before_the_seal() {
-        long written = giver.put("x", "1");
+        long written = source.put("x", "1");
         begin();
-        giver.apply(Request.newBuilder().setSeal(1));
-        long later = giver.put("a", "1");
-        assertThat(giver.value("x", written)).isEqualTo("1");
-        assertThat(giver.read("x", later).getStatus()).isEqualTo(Status.MOVED);
-        assertThat(giver.read("x", 0).getStatus()).isEqualTo(Status.MOVED);
+        source.apply(Request.newBuilder().setSeal(1));
+        long later = source.put("a", "1");
+        assertThat(source.value("x", written)).isEqualTo("1");
+        assertThat(source.read("x", later).getStatus()).isEqualTo(Status.MOVED);
+        assertThat(source.read("x", 0).getStatus()).isEqualTo(Status.MOVED);
     }
 
     @Test
     void late_steps_of_a_finished_transfer_have_no_effect() {
-        giver.put("x", "1");
+        source.put("x", "1");
         begin();
         Answer piece = copy(0);
         handOver(0);
-        giver.apply(Request.newBuilder().setDrop(1));
-        taker.put("x", null);
-        taker.pass(120);
+        source.apply(Request.newBuilder().setDrop(1));
+        target.put("x", null);
+        target.pass(120);
 
         assertThat(List.of(
-                        taker.apply(Request.newBuilder().setExpect(arrival(7))),
-                        taker.apply(Request.newBuilder().setOpen(arrival(7).addAllVersions(piece.getVersionsList()))),
-                        giver.apply(Request.newBuilder().setOffer(SPLIT)),
-                        giver.apply(Request.newBuilder().setSeal(1))))
+                        target.apply(Request.newBuilder().setExpect(arrival(7))),
+                        target.apply(Request.newBuilder().setOpen(arrival(7).addAllVersions(piece.getVersionsList()))),
+                        source.apply(Request.newBuilder().setOffer(SPLIT)),
+                        source.apply(Request.newBuilder().setSeal(1))))
                 .extracting(Answer::getStatus)
                 .containsOnly(Status.DONE);
-        assertThat(taker.value("x", 0)).isNull();
+        assertThat(target.value("x", 0)).isNull();
     }
 
     @Test
     void a_group_recreated_by_a_late_driver_receives_no_keys() {
-        taker.apply(Request.newBuilder().setExpect(arrival(8)));
-        taker.apply(Request.newBuilder().setOpen(arrival(7)));
-        assertThat(taker.read("x", 0).getStatus()).isEqualTo(Status.MOVED);
+        target.apply(Request.newBuilder().setExpect(arrival(8)));
+        target.apply(Request.newBuilder().setOpen(arrival(7)));
+        assertThat(target.read("x", 0).getStatus()).isEqualTo(Status.MOVED);
     }
 }

@@ -34,7 +34,7 @@ final class ContractNode implements Receiver {
     static final String BULK = "bulk frame of peer";
     static final String CLIENT = "frame of client";
     static final String CLIENT_CLOSED = "client closed";
-    static final String GREETED = "handshake from";
+    static final String HANDSHAKE_RECEIVED = "handshake from";
     static final String ANSWERED = "handshake response from";
     static final String DECLINED = "rejected by";
     static final String BURST = "end of a burst";
@@ -52,7 +52,7 @@ final class ContractNode implements Receiver {
 
     // guarded by this
     private final List<Event> events = new ArrayList<>();
-    private final List<String> broken = new ArrayList<>();
+    private final List<String> violations = new ArrayList<>();
     private final Map<String, Thread> inside = new HashMap<>();
     private final Set<Long> admitted = new HashSet<>();
     private long questions;
@@ -76,7 +76,7 @@ final class ContractNode implements Receiver {
         return port;
     }
 
-    static Bytes greeting(int id) {
+    static Bytes handshakeFrame(int id) {
         return Bytes.utf8("node " + id);
     }
 
@@ -94,35 +94,35 @@ final class ContractNode implements Receiver {
         return hello.toUtf8().startsWith("no: ");
     }
 
-    /** Blocks the handler of the next frame until {@link #goOn} is called. */
+    /** Blocks the handler of the next frame until {@link #resume} is called. */
     void stall() {
         stall = new CountDownLatch(1);
     }
 
-    void goOn() {
+    void resume() {
         stall.countDown();
     }
 
     /** Waits for a condition. The timeout serves only to end a failing test. */
-    void await(String sentence, BooleanSupplier condition) {
-        if (!comes(condition, patience)) {
-            fail(sentence + ": timed out at node " + id + "; " + last());
+    void await(String rule, BooleanSupplier condition) {
+        if (!becomesTrue(condition, patience)) {
+            fail(rule + ": timed out at node " + id + "; " + last());
         }
     }
 
     /** Resends until the condition holds, because frames may be lost. */
-    void awaitResending(String sentence, Runnable resend, BooleanSupplier condition) {
+    void awaitResending(String rule, Runnable resend, BooleanSupplier condition) {
         long deadline = System.nanoTime() + patience.toNanos();
         do {
             resend.run();
-            if (comes(condition, RESEND_AFTER)) {
+            if (becomesTrue(condition, RESEND_AFTER)) {
                 return;
             }
         } while (System.nanoTime() < deadline);
-        fail(sentence + ": timed out at node " + id + " despite resending; " + last());
+        fail(rule + ": timed out at node " + id + " despite resending; " + last());
     }
 
-    private synchronized boolean comes(BooleanSupplier condition, Duration limit) {
+    private synchronized boolean becomesTrue(BooleanSupplier condition, Duration limit) {
         long deadline = System.nanoTime() + limit.toNanos();
         while (!condition.getAsBoolean()) {
             long left = deadline - System.nanoTime();
@@ -148,7 +148,7 @@ final class ContractNode implements Receiver {
         synchronized (this) {
             number = ++questions;
         }
-        transport.ask(address, greeting(0), question, new Transport.Answer() {
+        transport.ask(address, handshakeFrame(0), question, new Transport.Answer() {
             @Override
             public void answered(Bytes frame) {
                 outcome(ANSWER, number, frame);
@@ -169,8 +169,8 @@ final class ContractNode implements Receiver {
     }
 
     /** Waits until a request fails, and returns the reason. */
-    String awaitFailure(String sentence, long question) {
-        await(sentence, () -> has(NO_ANSWER, question));
+    String awaitFailure(String rule, long question) {
+        await(rule, () -> has(NO_ANSWER, question));
         return frames(NO_ANSWER, question).get(0).toUtf8();
     }
 
@@ -196,33 +196,33 @@ final class ContractNode implements Receiver {
         return events(what, who).stream().map(Event::frame).toList();
     }
 
-    synchronized void complain(String sentence) {
-        broken.add(sentence);
+    synchronized void recordViolation(String rule) {
+        violations.add(rule);
     }
 
     /** Fails if the transport has violated an invariant of the contract. */
-    synchronized void assertNothingBroken() {
+    synchronized void assertNoViolations() {
         for (long question = 1; question <= questions; question++) {
             assertEquals(
                     1,
                     count(ANSWER, question) + count(NO_ANSWER, question),
                     "ask: exactly one method of the Answer is called, once, before close returns");
         }
-        assertEquals(List.of(), broken, "at node " + id);
+        assertEquals(List.of(), violations, "at node " + id);
     }
 
     // ---- callbacks from the transport
 
     private synchronized void enter(String connection) {
         if (closed) {
-            broken.add("close: joins every thread of the transport, but a callback ran afterwards: " + connection);
+            violations.add("close: joins every thread of the transport, but a callback ran afterwards: " + connection);
         }
         if (Thread.currentThread() == caller) {
-            broken.add("the receiver is called on the transport's own threads, but this callback ran on the"
+            violations.add("the receiver is called on the transport's own threads, but this callback ran on the"
                     + " caller's thread: " + connection);
         }
         if (inside.put(connection, Thread.currentThread()) != null) {
-            broken.add("callbacks for one connection never overlap, but they did for " + connection);
+            violations.add("callbacks for one connection never overlap, but they did for " + connection);
         }
     }
 
@@ -239,27 +239,28 @@ final class ContractNode implements Receiver {
     @Override
     public Bytes hello(int node) {
         event(HELLO, node, Bytes.EMPTY);
-        return greeting(id);
+        return handshakeFrame(id);
     }
 
     @Override
-    public Verdict onHello(int dialled, String remote, Bytes hello) {
-        if (dialled != 0 && isDeclining(hello)) {
-            event(DECLINED, dialled, hello);
+    public Verdict onHello(int expectedPeer, String remote, Bytes hello) {
+        if (expectedPeer != 0 && isDeclining(hello)) {
+            event(DECLINED, expectedPeer, hello);
             return Verdict.refused("node " + id + " was rejected");
         }
         String text = hello.toUtf8();
         if (!text.startsWith("node ")) {
-            complain("onHello: receives the other side's first frame, but received " + hello);
+            recordViolation("onHello: receives the other side's first frame, but received " + hello);
             return Verdict.refused("not a handshake");
         }
         if (remote.isEmpty()) {
-            complain("onHello: receives the remote address, but it was empty");
+            recordViolation("onHello: receives the remote address, but it was empty");
         }
         int node = Integer.parseInt(text.substring(5));
-        event(dialled == 0 ? GREETED : ANSWERED, node, hello);
-        if (dialled != 0 && dialled != node) {
-            complain("onHello: the transport connected to node " + dialled + ", but node " + node + " responded");
+        event(expectedPeer == 0 ? HANDSHAKE_RECEIVED : ANSWERED, node, hello);
+        if (expectedPeer != 0 && expectedPeer != node) {
+            recordViolation(
+                    "onHello: the transport connected to node " + expectedPeer + ", but node " + node + " responded");
         }
         if (!admits.test(node)) {
             return Verdict.refused("node " + id + " rejects the connection").withAnswer(declining);
@@ -283,20 +284,20 @@ final class ContractNode implements Receiver {
     @Override
     public void onClient(long connection, Bytes frame) {
         if (connection == 0) {
-            complain("onClient: a connection id is never 0");
+            recordViolation("onClient: a connection id is never 0");
         }
         frame(CLIENT, connection, 0, frame);
     }
 
-    private void frame(String what, long who, long greetedAs, Bytes frame) {
+    private void frame(String what, long who, long admittedAs, Bytes frame) {
         enter(what + " " + who);
         synchronized (this) {
-            if (!admitted.contains(greetedAs)) {
-                broken.add("no frame is delivered before both sides are admitted, but a " + what + " " + who
+            if (!admitted.contains(admittedAs)) {
+                violations.add("no frame is delivered before both sides are admitted, but a " + what + " " + who
                         + " was delivered");
             }
             if (has(CLIENT_CLOSED, who) && what.equals(CLIENT)) {
-                broken.add("onClientClosed: the connection is closed and its id is never reused, but a frame"
+                violations.add("onClientClosed: the connection is closed and its id is never reused, but a frame"
                         + " arrived on it");
             }
         }
@@ -325,7 +326,7 @@ final class ContractNode implements Receiver {
     public void onPeerConnected(int node) {
         enter("link to " + node);
         if (count(CONNECTED, node) > count(DISCONNECTED, node)) {
-            complain("onPeerConnected: called for node " + node + ", which was already connected");
+            recordViolation("onPeerConnected: called for node " + node + ", which was already connected");
         }
         event(CONNECTED, node, Bytes.EMPTY);
         leave("link to " + node);
@@ -335,14 +336,14 @@ final class ContractNode implements Receiver {
     public void onPeerDisconnected(int node) {
         enter("link to " + node);
         if (count(CONNECTED, node) <= count(DISCONNECTED, node)) {
-            complain("onPeerDisconnected: called for node " + node + ", which was not connected");
+            recordViolation("onPeerDisconnected: called for node " + node + ", which was not connected");
         }
         event(DISCONNECTED, node, Bytes.EMPTY);
         leave("link to " + node);
     }
 
     void close() {
-        goOn();
+        resume();
         transport.close();
         synchronized (this) {
             closed = true;

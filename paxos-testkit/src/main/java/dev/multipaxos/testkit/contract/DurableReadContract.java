@@ -90,24 +90,22 @@ public abstract class DurableReadContract {
     @Test
     void read_reports_an_empty_result() throws Exception {
         Started started = bench.start(newPlace());
-        String sentence = "read: returns less than slotFrom if no record was found";
-        assertNothing(started.read(GROUP, 1, 10, 1_000), 1, sentence + ", in an empty journal");
+        String rule = "read: returns less than slotFrom if no record was found";
+        assertNothing(started.read(GROUP, 1, 10, 1_000), 1, rule + ", in an empty journal");
         List<StoredRecord> written = sequence(GROUP, 5, 10, 100);
         written.addAll(sequence(OTHER_GROUP, 11, 20, 100));
         started.appendAndSync(written);
 
         assertNothing(
-                started.read(GROUP, 11, 20, 1_000),
-                11,
-                sentence + ", even if another group has records in these slots");
-        assertNothing(started.read(GROUP, 1, 4, 1_000), 1, sentence + ", before the first slot");
-        assertNothing(started.read(GROUP, 21, Long.MAX_VALUE, 1_000), 21, sentence + ", after the last slot");
-        assertNothing(started.read(3, 1, 20, 1_000), 1, sentence + ", for a group without records");
+                started.read(GROUP, 11, 20, 1_000), 11, rule + ", even if another group has records in these slots");
+        assertNothing(started.read(GROUP, 1, 4, 1_000), 1, rule + ", before the first slot");
+        assertNothing(started.read(GROUP, 21, Long.MAX_VALUE, 1_000), 21, rule + ", after the last slot");
+        assertNothing(started.read(3, 1, 20, 1_000), 1, rule + ", for a group without records");
     }
 
-    private static void assertNothing(Read read, long slotFrom, String sentence) {
-        assertSame(List.of(), read.found(), sentence);
-        assertTrue(read.readTo() < slotFrom, sentence + ": it returned " + read.readTo());
+    private static void assertNothing(Read read, long slotFrom, String rule) {
+        assertSame(List.of(), read.found(), rule);
+        assertTrue(read.readTo() < slotFrom, rule + ": it returned " + read.readTo());
     }
 
     @Test
@@ -117,10 +115,10 @@ public abstract class DurableReadContract {
         started.appendAndSync(written.subList(0, 6));
         started.append(written.subList(6, 10));
 
-        String sentence = "read: reads durable records";
-        assertSame(written.subList(0, 6), started.read(GROUP, 1, 10, 10_000).found(), sentence);
+        String rule = "read: reads durable records";
+        assertSame(written.subList(0, 6), started.read(GROUP, 1, 10, 10_000).found(), rule);
         started.storage().sync();
-        assertSame(written, started.read(GROUP, 1, 10, 10_000).found(), sentence);
+        assertSame(written, started.read(GROUP, 1, 10, 10_000).found(), rule);
     }
 
     @Test

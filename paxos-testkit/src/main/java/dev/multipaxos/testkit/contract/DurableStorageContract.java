@@ -120,24 +120,24 @@ public abstract class DurableStorageContract extends DurableTrimContract {
     @Test
     void replacing_the_founding_record_keeps_all_other_data() throws Exception {
         StoragePlace place = newPlace();
-        Bytes told = place.storage().foundingRecord();
-        Assumptions.assumeTrue(told != null, "this storage does not report its founding record");
-        assertEquals(Bytes.EMPTY, told, "foundingRecord: is empty for an empty storage");
+        Bytes reported = place.storage().foundingRecord();
+        Assumptions.assumeTrue(reported != null, "this storage does not report its founding record");
+        assertEquals(Bytes.EMPTY, reported, "foundingRecord: is empty for an empty storage");
         Started first = bench.start(place);
         assertEquals(
                 FOUNDING, first.storage().foundingRecord(), "foundingRecord: is available while the storage is open");
         List<StoredRecord> written = sequence(GROUP, 1, 3, 50);
         first.appendAndSync(written);
 
-        Bytes anew = Bytes.utf8("four founders, after all");
-        first.storage().foundAnew(anew);
+        Bytes replacement = Bytes.utf8("four founders, after all");
+        first.storage().foundAnew(replacement);
         first.appendAndSync(sequence(GROUP, 4, 5, 50));
         first.storage().close();
 
-        assertEquals(anew, place.storage().foundingRecord(), "foundAnew: takes effect at the next open");
+        assertEquals(replacement, place.storage().foundingRecord(), "foundAnew: takes effect at the next open");
         refused(() -> place.storage().open(NODE, FOUNDING), "foundAnew: takes effect at the next open");
         DurableStorage again = place.storage();
-        DurableStorage.Identity identity = again.open(NODE, anew);
+        DurableStorage.Identity identity = again.open(NODE, replacement);
         assertEquals(first.identity().storageId(), identity.storageId(), "foundAnew: keeps the storage id");
         assertEquals(2, identity.bootCount(), "foundAnew: keeps the boot count");
         assertSame(sequence(GROUP, 1, 5, 50), StorageBench.replay(again), "foundAnew: keeps the records");
@@ -214,8 +214,8 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         Started first = bench.start(place);
         first.appendAndSync(written);
 
-        String sentence = "replay: visits records in the order in which they were appended, as given to append";
-        assertSame(written, bench.restart(first, place).replayed(), sentence);
+        String rule = "replay: visits records in the order in which they were appended, as given to append";
+        assertSame(written, bench.restart(first, place).replayed(), rule);
     }
 
     @Test
@@ -237,8 +237,8 @@ public abstract class DurableStorageContract extends DurableTrimContract {
             first.storage().sync();
         }
 
-        String sentence = "RecordVisitor: the body is the concatenation of the appended head and body";
-        assertSame(written, bench.restart(first, place).replayed(), sentence);
+        String rule = "RecordVisitor: the body is the concatenation of the appended head and body";
+        assertSame(written, bench.restart(first, place).replayed(), rule);
     }
 
     @Test
@@ -438,13 +438,13 @@ public abstract class DurableStorageContract extends DurableTrimContract {
                 () -> started.appendAndSync(sequence(GROUP, 6, 6, 100)),
                 "sync: throws if the appended records cannot be made durable");
         for (int i = 0; i < 3; i++) {
-            String sentence = "after a failure every later call throws the same error: ";
+            String rule = "after a failure every later call throws the same error: ";
             StoredRecord next = StoredRecord.of(GROUP, 7, 100);
             DurableStorage failed = started.storage();
-            assertAlike(failure, refused(() -> next.appendTo(failed), sentence + "append"), sentence + "append");
-            assertAlike(failure, refused(failed::sync, sentence + "sync"), sentence + "sync");
-            assertAlike(failure, refused(failed::idle, sentence + "idle"), sentence + "idle");
-            assertAlike(failure, refused(() -> failed.trim(GROUP, 1, 0, 0), sentence + "trim"), sentence + "trim");
+            assertAlike(failure, refused(() -> next.appendTo(failed), rule + "append"), rule + "append");
+            assertAlike(failure, refused(failed::sync, rule + "sync"), rule + "sync");
+            assertAlike(failure, refused(failed::idle, rule + "idle"), rule + "idle");
+            assertAlike(failure, refused(() -> failed.trim(GROUP, 1, 0, 0), rule + "trim"), rule + "trim");
         }
         assertEquals(
                 position, started.storage().durablePosition(), "after a failure the durable position does not advance");
@@ -454,9 +454,9 @@ public abstract class DurableStorageContract extends DurableTrimContract {
                 "read: returns the durable records even after a failure");
     }
 
-    private static void assertAlike(StorageException first, StorageException later, String sentence) {
-        assertEquals(first.code(), later.code(), sentence);
-        assertEquals(first.getMessage(), later.getMessage(), sentence);
+    private static void assertAlike(StorageException first, StorageException later, String rule) {
+        assertEquals(first.code(), later.code(), rule);
+        assertEquals(first.getMessage(), later.getMessage(), rule);
     }
 
     @Test

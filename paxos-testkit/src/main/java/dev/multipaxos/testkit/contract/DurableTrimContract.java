@@ -63,7 +63,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
 
     /** Asserts that all needed records were found, and that all records found were written, in the same order. */
     private static void assertLeft(
-            List<StoredRecord> written, Predicate<StoredRecord> needed, List<StoredRecord> found, String sentence) {
+            List<StoredRecord> written, Predicate<StoredRecord> needed, List<StoredRecord> found, String rule) {
         List<StoredRecord> rest = new ArrayList<>(found);
         List<StoredRecord> left = new ArrayList<>();
         for (StoredRecord record : written) {
@@ -71,11 +71,11 @@ public abstract class DurableTrimContract extends DurableReadContract {
                 left.add(rest.remove(0));
             }
         }
-        assertEquals(List.of(), rest, sentence + ": these records were never written, or are out of order");
+        assertEquals(List.of(), rest, rule + ": these records were never written, or are out of order");
         assertSame(
                 written.stream().filter(needed).toList(),
                 left.stream().filter(needed).toList(),
-                sentence);
+                rule);
     }
 
     @Test
@@ -268,9 +268,9 @@ public abstract class DurableTrimContract extends DurableReadContract {
 
     // ---- trimming many groups in one call
 
-    private void assertShort(List<StoredRecord> found, String sentence) {
+    private void assertShort(List<StoredRecord> found, String rule) {
         long bytes = found.stream().mapToLong(record -> record.body().length()).sum();
-        assertTrue(bytes <= 2L * segmentBytesMax(), sentence + "; " + bytes + " bytes of records are left");
+        assertTrue(bytes <= 2L * segmentBytesMax(), rule + "; " + bytes + " bytes of records are left");
     }
 
     @Test

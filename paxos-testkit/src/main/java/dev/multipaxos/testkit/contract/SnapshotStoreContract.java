@@ -119,9 +119,9 @@ public abstract class SnapshotStoreContract {
         return all.toByteArray();
     }
 
-    private static void assertContent(byte[] expected, byte[] found, String sentence) {
-        assertEquals(expected.length, found.length, sentence + ": length");
-        assertEquals(-1, Arrays.mismatch(expected, found), sentence + ": offset of the first wrong byte");
+    private static void assertContent(byte[] expected, byte[] found, String rule) {
+        assertEquals(expected.length, found.length, rule + ": length");
+        assertEquals(-1, Arrays.mismatch(expected, found), rule + ": offset of the first wrong byte");
     }
 
     // ---- content ----

@@ -87,8 +87,8 @@ final class StorageBench {
         return found;
     }
 
-    static StorageException refused(Executable call, String sentence) {
-        StorageException refusal = assertThrows(StorageException.class, call, sentence);
+    static StorageException refused(Executable call, String rule) {
+        StorageException refusal = assertThrows(StorageException.class, call, rule);
         String message = refusal.getMessage();
         assertFalse(
                 message == null || message.equals(refusal.code() + ": "),

@@ -64,19 +64,19 @@ record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body)
     }
 
     /** Asserts equality and reports only the first difference, because the lists may be long. */
-    static void assertSame(List<StoredRecord> expected, List<StoredRecord> found, String sentence) {
-        assertPrefix(found, expected, sentence);
-        assertEquals(expected.size(), found.size(), sentence + ": the number of records");
+    static void assertSame(List<StoredRecord> expected, List<StoredRecord> found, String rule) {
+        assertPrefix(found, expected, rule);
+        assertEquals(expected.size(), found.size(), rule + ": the number of records");
     }
 
     /** Asserts that the records found are a prefix of those appended. */
-    static void assertPrefix(List<StoredRecord> found, List<StoredRecord> appended, String sentence) {
+    static void assertPrefix(List<StoredRecord> found, List<StoredRecord> appended, String rule) {
         for (int i = 0; i < found.size(); i++) {
             if (i >= appended.size()) {
-                fail(sentence + ": record " + i + " was never appended, or is a duplicate: " + found.get(i));
+                fail(rule + ": record " + i + " was never appended, or is a duplicate: " + found.get(i));
             }
             if (!found.get(i).equals(appended.get(i))) {
-                fail(sentence + ": record " + i + " is " + found.get(i) + " instead of " + appended.get(i));
+                fail(rule + ": record " + i + " is " + found.get(i) + " instead of " + appended.get(i));
             }
         }
     }

@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.contract;
 
 import static dev.multipaxos.testkit.contract.ContractNode.CLIENT;
 import static dev.multipaxos.testkit.contract.ContractNode.CLIENT_CLOSED;
-import static dev.multipaxos.testkit.contract.ContractNode.GREETED;
+import static dev.multipaxos.testkit.contract.ContractNode.HANDSHAKE_RECEIVED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -156,10 +156,10 @@ public abstract class TransportClientContract {
 
     /** Connects a client and waits until the node has checked its handshake. */
     private TransportClient client(ContractNode node, Consumer<Bytes> frames) throws Exception {
-        int before = node.count(GREETED, 0);
-        TransportClient client = dialAsClient(node.port(), ContractNode.greeting(0), frames);
+        int before = node.count(HANDSHAKE_RECEIVED, 0);
+        TransportClient client = dialAsClient(node.port(), ContractNode.handshakeFrame(0), frames);
         clients.add(client);
-        node.await("onHello: is called with a client's first frame", () -> node.count(GREETED, 0) > before);
+        node.await("onHello: is called with a client's first frame", () -> node.count(HANDSHAKE_RECEIVED, 0) > before);
         return client;
     }
 
@@ -181,7 +181,7 @@ public abstract class TransportClientContract {
             client.close();
         }
         nodes.forEach(ContractNode::close);
-        nodes.forEach(ContractNode::assertNothingBroken);
+        nodes.forEach(ContractNode::assertNoViolations);
     }
 
     // ---- clients
@@ -206,9 +206,9 @@ public abstract class TransportClientContract {
         assertTrue(node.transport.sendToClient(
                 connection, largest.slice(0, 10), largest.slice(10, largest.length() - 10)));
         node.transport.flush();
-        String sentence = "sendToClient: the client receives the concatenation of head and body";
-        assertEquals(Bytes.utf8("head, body"), answers.poll(patience().toMillis(), TimeUnit.MILLISECONDS), sentence);
-        assertEquals(largest, answers.poll(patience().toMillis(), TimeUnit.MILLISECONDS), sentence);
+        String rule = "sendToClient: the client receives the concatenation of head and body";
+        assertEquals(Bytes.utf8("head, body"), answers.poll(patience().toMillis(), TimeUnit.MILLISECONDS), rule);
+        assertEquals(largest, answers.poll(patience().toMillis(), TimeUnit.MILLISECONDS), rule);
     }
 
     @Test
@@ -329,7 +329,7 @@ public abstract class TransportClientContract {
     /**
      * Sends from a separate thread to a receiver that does not read. Sending must not block and must eventually fail.
      */
-    final void offerUntilRefused(String sentence, ContractNode from, Offer offer) throws InterruptedException {
+    final void offerUntilRefused(String rule, ContractNode from, Offer offer) throws InterruptedException {
         Bytes body = Bytes.wrap(new byte[64 * 1024]);
         long framesMax = QUEUED_BYTES_MAX / body.length();
         long[] sent = new long[1];
@@ -346,6 +346,6 @@ public abstract class TransportClientContract {
         sender.start();
         sender.join(patience().toMillis());
         assertFalse(sender.isAlive(), "send, sendToClient and flush never block");
-        assertTrue(sent[0] < framesMax, sentence + ", but " + framesMax + " frames of 64 KiB were accepted");
+        assertTrue(sent[0] < framesMax, rule + ", but " + framesMax + " frames of 64 KiB were accepted");
     }
 }

@@ -9,7 +9,7 @@ import static dev.multipaxos.testkit.contract.ContractNode.CLIENT_CLOSED;
 import static dev.multipaxos.testkit.contract.ContractNode.CONNECTED;
 import static dev.multipaxos.testkit.contract.ContractNode.DECLINED;
 import static dev.multipaxos.testkit.contract.ContractNode.DISCONNECTED;
-import static dev.multipaxos.testkit.contract.ContractNode.GREETED;
+import static dev.multipaxos.testkit.contract.ContractNode.HANDSHAKE_RECEIVED;
 import static dev.multipaxos.testkit.contract.ContractNode.HELLO;
 import static dev.multipaxos.testkit.contract.ContractNode.PEER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -65,9 +65,9 @@ public abstract class TransportContract extends TransportClientContract {
     }
 
     /** Sends a frame until it has arrived. */
-    private static void deliver(String sentence, ContractNode from, ContractNode to, Bytes frame) {
+    private static void deliver(String rule, ContractNode from, ContractNode to, Bytes frame) {
         to.awaitResending(
-                sentence,
+                rule,
                 () -> send(from, to, frame),
                 () -> to.frames(PEER, from.id).contains(frame));
     }
@@ -91,7 +91,7 @@ public abstract class TransportContract extends TransportClientContract {
     }
 
     /** Returns the received frames as a set, because slow frames were resent. */
-    private static Set<Bytes> heard(ContractNode from, ContractNode to) {
+    private static Set<Bytes> receivedFrames(ContractNode from, ContractNode to) {
         return new HashSet<>(to.frames(PEER, from.id));
     }
 
@@ -134,15 +134,15 @@ public abstract class TransportContract extends TransportClientContract {
         connectAll(one, two);
         deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("before"));
         Set<Thread> before = Thread.getAllStackTraces().keySet();
-        ContractNode stranger = made(1);
+        ContractNode duplicate = made(1);
 
         assertThrows(
                 Exception.class,
-                () -> one.transport.start(bind(one.port()), frameBytesMax(), stranger),
+                () -> one.transport.start(bind(one.port()), frameBytesMax(), duplicate),
                 "start: throws if the transport was started before");
         assertThrows(
                 IOException.class,
-                () -> stranger.start(bind(one.port()), frameBytesMax()),
+                () -> duplicate.start(bind(one.port()), frameBytesMax()),
                 "start: throws if the address cannot be bound");
 
         List<String> left = Thread.getAllStackTraces().keySet().stream()
@@ -150,9 +150,9 @@ public abstract class TransportContract extends TransportClientContract {
                 .map(Thread::getName)
                 .toList();
         assertEquals(List.of(), left, "start: releases all its resources if it throws");
-        String sentence = "start: a failed start does not disturb the running transport";
-        deliver(sentence, one, two, Bytes.utf8("after"));
-        deliver(sentence, two, one, Bytes.utf8("to whom it was for"));
+        String rule = "start: a failed start does not disturb the running transport";
+        deliver(rule, one, two, Bytes.utf8("after"));
+        deliver(rule, two, one, Bytes.utf8("to whom it was for"));
     }
 
     @Test
@@ -166,14 +166,20 @@ public abstract class TransportContract extends TransportClientContract {
         one.await("onPeerConnected: is called when a node becomes reachable", () -> one.has(CONNECTED, 2));
 
         assertTrue(one.has(HELLO, 2), "hello: is called with the id of the target node");
-        assertTrue(two.has(GREETED, 1), "onHello: the accepting side checks the handshake of the connecting side");
+        assertTrue(
+                two.has(HANDSHAKE_RECEIVED, 1),
+                "onHello: the accepting side checks the handshake of the connecting side");
         assertTrue(two.has(HELLO, 0), "hello: is called with 0 to respond to an inbound connection");
         assertTrue(one.has(ANSWERED, 2), "onHello: the connecting side checks the response");
-        String sentence = "hello: the handshake arrives unchanged";
-        assertEquals(ContractNode.greeting(1), two.frames(GREETED, 1).get(0), sentence);
-        assertEquals(ContractNode.greeting(2), one.frames(ANSWERED, 2).get(0), sentence);
+        String rule = "hello: the handshake arrives unchanged";
+        assertEquals(
+                ContractNode.handshakeFrame(1),
+                two.frames(HANDSHAKE_RECEIVED, 1).get(0),
+                rule);
+        assertEquals(ContractNode.handshakeFrame(2), one.frames(ANSWERED, 2).get(0), rule);
         deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("late"));
-        assertEquals(Set.of(Bytes.utf8("late")), heard(one, two), "send: a dropped frame does not arrive later");
+        assertEquals(
+                Set.of(Bytes.utf8("late")), receivedFrames(one, two), "send: a dropped frame does not arrive later");
     }
 
     @Test
@@ -182,9 +188,9 @@ public abstract class TransportContract extends TransportClientContract {
         ContractNode two = started(2);
         two.admit(node -> false);
         connect(one, two);
-        two.await("onHello: is called with the other side's handshake", () -> two.has(GREETED, 1));
+        two.await("onHello: is called with the other side's handshake", () -> two.has(HANDSHAKE_RECEIVED, 1));
         assertFalse(send(one, two, Bytes.utf8("let me in")), "send: returns false if the peer rejects this node");
-        two.await("connect: reconnects after a rejection", () -> two.count(GREETED, 1) > 1);
+        two.await("connect: reconnects after a rejection", () -> two.count(HANDSHAKE_RECEIVED, 1) > 1);
         assertFalse(one.has(CONNECTED, 2), "onPeerConnected: is not called for a peer that rejects this node");
 
         two.admit(node -> true);
@@ -192,7 +198,7 @@ public abstract class TransportContract extends TransportClientContract {
         deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("thank you"));
         assertEquals(
                 Set.of(Bytes.utf8("thank you")),
-                heard(one, two),
+                receivedFrames(one, two),
                 "onHello: no other frame is delivered before both sides are admitted");
     }
 
@@ -204,10 +210,10 @@ public abstract class TransportContract extends TransportClientContract {
         two.admit(node -> false);
         two.declineWith(answer);
         connect(one, two);
-        String sentence = "Verdict.answer: is passed to the connecting side's onHello instead of a handshake";
-        one.await(sentence, () -> one.has(DECLINED, 2) || one.has(ANSWERED, 2));
-        assertFalse(one.has(ANSWERED, 2), sentence);
-        assertEquals(answer, one.frames(DECLINED, 2).get(0), sentence);
+        String rule = "Verdict.answer: is passed to the connecting side's onHello instead of a handshake";
+        one.await(rule, () -> one.has(DECLINED, 2) || one.has(ANSWERED, 2));
+        assertFalse(one.has(ANSWERED, 2), rule);
+        assertEquals(answer, one.frames(DECLINED, 2).get(0), rule);
         assertFalse(one.has(CONNECTED, 2), "onPeerConnected: is not called for a peer that rejects this node");
 
         two.admit(node -> true);
@@ -231,7 +237,7 @@ public abstract class TransportContract extends TransportClientContract {
         deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("now you are"));
         assertEquals(
                 Set.of(Bytes.utf8("now you are")),
-                heard(one, two),
+                receivedFrames(one, two),
                 "onHello: no other frame is delivered before both sides are admitted");
     }
 
@@ -283,8 +289,8 @@ public abstract class TransportContract extends TransportClientContract {
         for (ContractNode to : nodes) {
             for (ContractNode from : nodes) {
                 if (from != to) {
-                    String sentence = "flush: sends all queued frames, to every node";
-                    to.awaitResending(sentence, burst, () -> to.count(PEER, from.id) >= 500);
+                    String rule = "flush: sends all queued frames, to every node";
+                    to.awaitResending(rule, burst, () -> to.count(PEER, from.id) >= 500);
                     assertAscending(from, to);
                 }
             }
@@ -318,9 +324,9 @@ public abstract class TransportContract extends TransportClientContract {
         connectAll(one, two);
         deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("frame"));
         two.await("onBurstEnd: is called after all available frames have been delivered", () -> {
-            List<ContractNode.Event> heard = two.events(
+            List<ContractNode.Event> receivedFrames = two.events(
                     event -> event.what().equals(PEER) || event.what().equals(BURST));
-            return heard.get(heard.size() - 1).what().equals(BURST);
+            return receivedFrames.get(receivedFrames.size() - 1).what().equals(BURST);
         });
     }
 
@@ -338,7 +344,7 @@ public abstract class TransportContract extends TransportClientContract {
         }
         assertFalse(queued, "start: frameBytesMax is the largest frame that is sent");
         deliver("send: works after an oversized frame was rejected", one, two, Bytes.utf8("next"));
-        assertEquals(Set.of(Bytes.utf8("next")), heard(one, two), "start: frameBytesMax is the largest frame");
+        assertEquals(Set.of(Bytes.utf8("next")), receivedFrames(one, two), "start: frameBytesMax is the largest frame");
     }
 
     @Test
@@ -367,7 +373,7 @@ public abstract class TransportContract extends TransportClientContract {
                     "send: returns false if the queue is full", one, body -> one.transport.send(2, Bytes.EMPTY, body));
             deliver("send: reaches one node while another is stalled", one, three, Bytes.utf8("still here"));
         } finally {
-            two.goOn();
+            two.resume();
         }
         deliver("send: works again after the queue was full", one, two, Bytes.utf8("and on"));
     }
@@ -380,9 +386,9 @@ public abstract class TransportContract extends TransportClientContract {
     }
 
     /** Sends a bulk frame until it has arrived. */
-    private static void deliverBulk(String sentence, ContractNode from, ContractNode to, Bytes frame) {
+    private static void deliverBulk(String rule, ContractNode from, ContractNode to, Bytes frame) {
         to.awaitResending(
-                sentence,
+                rule,
                 () -> sendBulk(from, to, frame),
                 () -> to.frames(BULK, from.id).contains(frame));
     }
@@ -462,7 +468,7 @@ public abstract class TransportContract extends TransportClientContract {
                     body -> one.transport.sendBulk(2, Bytes.EMPTY, body));
             assertTrue(send(one, two, passes), "send: does not wait for bulk frames or share their queue limit");
         } finally {
-            two.goOn();
+            two.resume();
         }
         two.await(
                 "send: a frame arrives despite queued bulk frames",
@@ -514,19 +520,19 @@ public abstract class TransportContract extends TransportClientContract {
         deliver("send: reaches a restarted node", one, again, Bytes.utf8("second life"));
         assertEquals(
                 Set.of(Bytes.utf8("second life")),
-                heard(one, again),
+                receivedFrames(one, again),
                 "send: a frame that was dropped, or received before the restart, does not arrive later");
     }
 
     // ---- nodes that are disconnected
 
-    private void mustDisconnect() {
+    private void assumeCanDisconnect() {
         assumeTrue(canDisconnect(), "canDisconnect is not overridden");
     }
 
     @Test
     void disconnect_stops_reconnecting_but_allows_inbound_frames() throws Exception {
-        mustDisconnect();
+        assumeCanDisconnect();
         ContractNode one = started(1);
         ContractNode two = started(2);
         connect(one, two);
@@ -539,17 +545,17 @@ public abstract class TransportContract extends TransportClientContract {
         assertFalse(send(one, two, Bytes.utf8("after")), "disconnect: the node is not connected any more");
         deliver("disconnect: keeps the inbound connection from that node", two, one, Bytes.utf8("still here"));
 
-        int greetings = one.count(HELLO, 2);
+        int handshakes = one.count(HELLO, 2);
         two.close();
         ContractNode again = started(2, two.port(), frameBytesMax());
         connect(again, one);
         deliver("disconnect: the other side may connect again", again, one, Bytes.utf8("here again"));
-        assertEquals(greetings, one.count(HELLO, 2), "disconnect: the transport does not reconnect to the node");
+        assertEquals(handshakes, one.count(HELLO, 2), "disconnect: the transport does not reconnect to the node");
     }
 
     @Test
     void connect_after_disconnect_starts_a_new_connection() throws Exception {
-        mustDisconnect();
+        assumeCanDisconnect();
         ContractNode one = started(1);
         ContractNode two = started(2);
         for (int time = 1; time <= 5; time++) {
@@ -571,7 +577,7 @@ public abstract class TransportContract extends TransportClientContract {
 
     @Test
     void disconnect_accepts_an_unreachable_or_unknown_node() throws Exception {
-        mustDisconnect();
+        assumeCanDisconnect();
         ContractNode one = started(1);
         ContractNode two = started(2);
         ContractNode three = started(3);
@@ -587,13 +593,13 @@ public abstract class TransportContract extends TransportClientContract {
 
     // ---- one-shot requests
 
-    private void mustAsk() {
+    private void assumeCanAsk() {
         assumeTrue(canAsk(), "canAsk is not overridden");
     }
 
     @Test
     void a_request_to_an_unknown_node_receives_a_response() throws Exception {
-        mustAsk();
+        assumeCanAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
         for (int bytes : new int[] {0, 1, 1_000, frameBytesMax()}) {
@@ -608,13 +614,16 @@ public abstract class TransportContract extends TransportClientContract {
             assertEquals(text, one.frames(ANSWER, question).get(0), "ask: delivers the response unchanged");
             two.await("ask: closes the connection", () -> two.has(CLIENT_CLOSED, connection));
         }
-        assertEquals(ContractNode.greeting(0), two.frames(GREETED, 0).get(0), "ask: sends the given handshake");
+        assertEquals(
+                ContractNode.handshakeFrame(0),
+                two.frames(HANDSHAKE_RECEIVED, 0).get(0),
+                "ask: sends the given handshake");
         assertFalse(one.has(CONNECTED, 2), "ask: does not establish a peer connection");
     }
 
     @Test
     void a_rejection_is_reported_to_the_requester() throws Exception {
-        mustAsk();
+        assumeCanAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
         two.admit(node -> false);
@@ -632,7 +641,7 @@ public abstract class TransportContract extends TransportClientContract {
 
     @Test
     void a_request_fails_if_no_node_is_listening() throws Exception {
-        mustAsk();
+        assumeCanAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
         two.close();
@@ -643,7 +652,7 @@ public abstract class TransportContract extends TransportClientContract {
 
     @Test
     void a_request_fails_if_the_other_side_closes_the_connection() throws Exception {
-        mustAsk();
+        assumeCanAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
         long first = one.ask(address(two.port()), Bytes.utf8("first"));
@@ -657,14 +666,14 @@ public abstract class TransportContract extends TransportClientContract {
 
     @Test
     void pending_requests_fail_when_the_transport_is_closed() throws Exception {
-        mustAsk();
+        assumeCanAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
         one.ask(address(two.port()), Bytes.utf8("never answered"));
         connectionOf(two, Bytes.utf8("never answered"));
         one.ask(address(two.port()), Bytes.utf8("hardly asked"));
         one.close();
-        one.assertNothingBroken();
+        one.assertNoViolations();
     }
 
     // ---- closing

@@ -29,9 +29,9 @@ final class Candidates<C, R extends @Nullable Object> {
 
     // The operations not yet in the order: the required ones by number, the required ones by return rank, and the
     // optional ones by number minus `must`.
-    private final Chain musts;
+    private final Chain requiredLeft;
     private final Chain openReturns;
-    private final Chain mays;
+    private final Chain optionalLeft;
 
     // Bit sets of the operations in the order.
     private final long[] mustTaken;
@@ -73,9 +73,9 @@ final class Candidates<C, R extends @Nullable Object> {
                 .mapToLong(Operation::executedBy)
                 .sorted()
                 .toArray();
-        musts = new Chain(must);
+        requiredLeft = new Chain(must);
         openReturns = new Chain(must);
-        mays = new Chain(may);
+        optionalLeft = new Chain(may);
         mustTaken = new long[words(must)];
         mayTaken = new long[words(may)];
         latestCalls = new long[operations.size() + 1];
@@ -92,7 +92,7 @@ final class Candidates<C, R extends @Nullable Object> {
 
     /** {@return whether all required operations are in the order} */
     boolean isComplete() {
-        return musts.first() == must;
+        return requiredLeft.first() == must;
     }
 
     /** {@return the earliest return of a required operation not yet in the order, or {@link Operation#NEVER}} */
@@ -105,11 +105,11 @@ final class Candidates<C, R extends @Nullable Object> {
 
     /** {@return the first required operation that can come next, or NONE} */
     int firstMust() {
-        return must(musts.first());
+        return must(requiredLeft.first());
     }
 
     int mustAfter(int number) {
-        return must(musts.after(number));
+        return must(requiredLeft.after(number));
     }
 
     private int must(int number) {
@@ -118,11 +118,11 @@ final class Candidates<C, R extends @Nullable Object> {
 
     /** {@return the first optional operation that can come next, or NONE} */
     int firstMay() {
-        return may(mays.first());
+        return may(optionalLeft.first());
     }
 
     int mayAfter(int number) {
-        return may(mays.after(number - must));
+        return may(optionalLeft.after(number - must));
     }
 
     /**
@@ -132,7 +132,7 @@ final class Candidates<C, R extends @Nullable Object> {
     private int may(int first) {
         int i = first;
         while (i < twin.length && (isLate(i) || (twin[i] != NONE && !isTaken(twin[i]) && !isLate(twin[i])))) {
-            i = mays.after(i);
+            i = optionalLeft.after(i);
         }
         return i < twin.length && isCalled(must + i) ? must + i : NONE;
     }
@@ -169,12 +169,12 @@ final class Candidates<C, R extends @Nullable Object> {
         count++;
         if (number < must) {
             mustTaken[number >>> 6] ^= 1L << number;
-            musts.take(number);
+            requiredLeft.take(number);
             openReturns.take(returnRank[number]);
         } else {
             int may = number - must;
             mayTaken[may >>> 6] ^= 1L << may;
-            mays.take(may);
+            optionalLeft.take(may);
         }
     }
 
@@ -184,17 +184,17 @@ final class Candidates<C, R extends @Nullable Object> {
         if (number < must) {
             mustTaken[number >>> 6] ^= 1L << number;
             openReturns.putBack(returnRank[number]);
-            musts.putBack(number);
+            requiredLeft.putBack(number);
         } else {
             int may = number - must;
             mayTaken[may >>> 6] ^= 1L << may;
-            mays.putBack(may);
+            optionalLeft.putBack(may);
         }
     }
 
     /** {@return how many words of {@link #mustTaken} are full} */
     int fullWords() {
-        return musts.first() >>> 6;
+        return requiredLeft.first() >>> 6;
     }
 
     /**

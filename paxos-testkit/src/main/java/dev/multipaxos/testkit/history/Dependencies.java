@@ -17,30 +17,31 @@ final class Dependencies {
 
     static @Nullable Anomaly check(IndexedHistory history, Order order) {
         Graph graph = new Graph(history.size());
-        Absences absences = new Absences(history);
-        List<RegisterArrows> registers = new ArrayList<>();
+        AbsentReads absentReads = new AbsentReads(history);
+        List<RegisterEdges> registers = new ArrayList<>();
         for (KeyHistory key : history.keys()) {
             if (!key.isList) {
                 // This may throw, so it must run before any anomaly is returned.
-                registers.add(new RegisterArrows(history, key, graph, absences));
+                registers.add(new RegisterEdges(history, key, graph, absentReads));
             }
         }
         for (KeyHistory key : history.keys()) {
-            Anomaly anomaly = key.isList ? new ListArrows(history, key, graph).draw() : null;
+            Anomaly anomaly = key.isList ? new ListEdges(history, key, graph).addEdges() : null;
             if (anomaly != null) {
                 return anomaly;
             }
         }
-        for (RegisterArrows register : registers) {
-            Anomaly anomaly = register.draw();
+        for (RegisterEdges register : registers) {
+            Anomaly anomaly = register.addEdges();
             if (anomaly != null) {
                 return anomaly;
             }
         }
-        Anomaly anomaly = circle(history, graph.copy(), absences, order);
+        Anomaly anomaly = findCycle(history, graph.copy(), absentReads, order);
         if (anomaly != null) {
             for (Order weaker : Order.values()) {
-                Anomaly graver = weaker.compareTo(order) < 0 ? circle(history, graph.copy(), absences, weaker) : null;
+                Anomaly graver =
+                        weaker.compareTo(order) < 0 ? findCycle(history, graph.copy(), absentReads, weaker) : null;
                 if (graver != null) {
                     return graver;
                 }
@@ -49,19 +50,20 @@ final class Dependencies {
         return anomaly;
     }
 
-    private static @Nullable Anomaly circle(IndexedHistory history, Graph graph, Absences absences, Order order) {
+    private static @Nullable Anomaly findCycle(
+            IndexedHistory history, Graph graph, AbsentReads absentReads, Order order) {
         if (order != Order.ANY) {
-            drawTime(history, graph, order);
+            addTimeEdges(history, graph, order);
         }
-        absences.draw(graph);
-        return Circles.find(history, graph, order);
+        absentReads.addEdges(graph);
+        return CycleFinder.find(history, graph, order);
     }
 
     /**
      * Adds the time edges. Each transaction's end is a junction with edges to the next end and to the transactions that
      * begin before that next end. This takes three edges per transaction.
      */
-    private static void drawTime(IndexedHistory history, Graph graph, Order order) {
+    private static void addTimeEdges(IndexedHistory history, Graph graph, Order order) {
         List<Integer> counting = history.counting();
         Precedence precedence = new Precedence(history, counting, order);
         Reason reason = precedence::reason;

@@ -25,14 +25,14 @@ final class Graph {
         String between(int from, int to);
     }
 
-    static final class Arrow {
+    static final class DependencyEdge {
         final int from;
         final int to;
         final Cause cause;
         final Reason reason;
-        final @Nullable Arrow next; // the next edge from the same node
+        final @Nullable DependencyEdge next; // the next edge from the same node
 
-        private Arrow(int from, int to, Cause cause, Reason reason, @Nullable Arrow next) {
+        private DependencyEdge(int from, int to, Cause cause, Reason reason, @Nullable DependencyEdge next) {
             this.from = from;
             this.to = to;
             this.cause = cause;
@@ -42,21 +42,21 @@ final class Graph {
     }
 
     private final int transactions;
-    private @Nullable Arrow[] first;
+    private @Nullable DependencyEdge[] first;
     private int nodes;
-    private int arrows;
+    private int edges;
 
     Graph(int transactions) {
         this.transactions = transactions;
         this.nodes = transactions;
-        this.first = new Arrow[2 * transactions + 1];
+        this.first = new DependencyEdge[2 * transactions + 1];
     }
 
     Graph copy() {
         Graph copy = new Graph(transactions);
         copy.first = first.clone();
         copy.nodes = nodes;
-        copy.arrows = arrows;
+        copy.edges = edges;
         return copy;
     }
 
@@ -66,7 +66,7 @@ final class Graph {
 
     /** {@return the number of steps in a full traversal} */
     long size() {
-        return (long) nodes + arrows;
+        return (long) nodes + edges;
     }
 
     boolean isJunction(int node) {
@@ -74,7 +74,7 @@ final class Graph {
     }
 
     @Nullable
-    Arrow firstFrom(int node) {
+    DependencyEdge firstFrom(int node) {
         return first[node];
     }
 
@@ -88,8 +88,8 @@ final class Graph {
     /** Adds an edge. Self-edges are skipped, because the graph does not model the order within a transaction. */
     void add(int from, int to, Cause cause, Reason reason) {
         if (from != to) {
-            first[from] = new Arrow(from, to, cause, reason, first[from]);
-            arrows++;
+            first[from] = new DependencyEdge(from, to, cause, reason, first[from]);
+            edges++;
         }
     }
 
@@ -108,7 +108,7 @@ final class Graph {
         int[] component = new int[nodes]; // 0 until assigned
         int[] open = new int[nodes];
         int[] path = new int[nodes];
-        @Nullable Arrow[] untried = first.clone();
+        @Nullable DependencyEdge[] untried = first.clone();
         int time = 0;
         int opened = 0;
         int components = 0;
@@ -122,14 +122,14 @@ final class Graph {
                     low[node] = time;
                     open[opened++] = node;
                 }
-                Arrow arrow = untried[node];
-                if (arrow != null) {
-                    untried[node] = arrow.next;
-                    if (causes.contains(arrow.cause) && component[arrow.to] == 0) {
-                        if (found[arrow.to] == 0) {
-                            path[++depth] = arrow.to;
+                DependencyEdge dependencyEdge = untried[node];
+                if (dependencyEdge != null) {
+                    untried[node] = dependencyEdge.next;
+                    if (causes.contains(dependencyEdge.cause) && component[dependencyEdge.to] == 0) {
+                        if (found[dependencyEdge.to] == 0) {
+                            path[++depth] = dependencyEdge.to;
                         } else {
-                            low[node] = Math.min(low[node], found[arrow.to]);
+                            low[node] = Math.min(low[node], found[dependencyEdge.to]);
                         }
                     }
                     continue;

@@ -185,7 +185,7 @@ final class IndexedHistory {
 
     /** {@return the anomaly if the value read was never written or its writer aborted, or else null} */
     @Nullable
-    Anomaly unfounded(int reader, Step<?, ?> read, Object value, @Nullable Written written) {
+    Anomaly checkSource(int reader, Step<?, ?> read, Object value, @Nullable Written written) {
         if (written == null) {
             return anomaly(
                     Kind.NEVER_WRITTEN,

@@ -26,7 +26,7 @@ final class KeyHistory {
 
     /** A read, and the latest write of the same transaction to this key before it. */
     record Seen(int by, Step<?, ?> step, @Nullable Written own) {
-        String told() {
+        String describe() {
             return "T" + by + " " + step;
         }
     }

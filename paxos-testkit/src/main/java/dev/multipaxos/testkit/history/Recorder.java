@@ -123,7 +123,7 @@ public final class Recorder<C, R extends @Nullable Object> {
         return call.get().whenComplete((answer, failure) -> {
             if (failure == null) {
                 answered(id, answer);
-            } else if (failure instanceof PaxosException told && !told.mayHaveBeenApplied()) {
+            } else if (failure instanceof PaxosException reported && !reported.mayHaveBeenApplied()) {
                 notExecuted(id);
             } else {
                 unknown(id);

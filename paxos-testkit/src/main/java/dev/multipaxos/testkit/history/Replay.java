@@ -153,7 +153,7 @@ final class Replay {
     private Anomaly wrongRead(int t, Step<?, ?> read, KeyHistory key, Cell cell) {
         List<?> seen = KeyHistory.valuesOf(read);
         for (Object value : seen) {
-            Anomaly unfounded = history.unfounded(t, read, value, key.byValue.get(value));
+            Anomaly unfounded = history.checkSource(t, read, value, key.byValue.get(value));
             if (unfounded != null) {
                 return unfounded;
             }

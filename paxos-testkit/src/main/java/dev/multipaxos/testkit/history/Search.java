@@ -94,13 +94,13 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
         Result result;
         do {
             visited.begin(specification.initial());
-            result = look();
+            result = backtrack();
         } while (result == Result.IMPOSSIBLE && wereReadsWrong());
         return steps >= stepsMax && result == Result.IMPOSSIBLE ? Result.GIVEN_UP : result;
     }
 
-    private Result look() {
-        go(specification.initial());
+    private Result backtrack() {
+        push(specification.initial());
         while (!candidates.isComplete()) {
             if (steps >= stepsMax) {
                 return Result.GIVEN_UP;
@@ -119,7 +119,7 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
         return Result.FOUND;
     }
 
-    private void go(S state) {
+    private void push(S state) {
         path.add(new Junction<>(state, candidates.firstMust()));
         end = Math.max(end, candidates.firstReturn());
     }
@@ -133,7 +133,7 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
         }
         candidates.take(here.next);
         if (visited.add(candidates, step.state())) {
-            go(step.state());
+            push(step.state());
         } else {
             failed(here, step.state());
         }

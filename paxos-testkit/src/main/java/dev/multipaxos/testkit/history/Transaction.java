@@ -58,9 +58,9 @@ public record Transaction<K, V>(
             case ABORTED -> end + "] aborted";
             case UNKNOWN -> "] unknown";
         };
-        List<String> said = new ArrayList<>();
-        steps.forEach(step -> said.add(step.toString()));
+        List<String> descriptions = new ArrayList<>();
+        steps.forEach(step -> descriptions.add(step.toString()));
         return "client " + client + " [" + begin + ", " + outcome
-                + (timestamp.isPresent() ? " @" + timestamp.getAsLong() : "") + ": " + String.join(", ", said);
+                + (timestamp.isPresent() ? " @" + timestamp.getAsLong() : "") + ": " + String.join(", ", descriptions);
     }
 }

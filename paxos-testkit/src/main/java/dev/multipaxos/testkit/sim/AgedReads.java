@@ -19,26 +19,30 @@ final class AgedReads {
     private static final int AGE_TICKS_MAX = 100;
 
     private final Simulation simulation;
-    private final Witness witness;
+    private final InvariantChecker invariantChecker;
     private final SplittableRandom random;
     private final TreeMap<Long, Long> executed = new TreeMap<>(); // the highest slot executed on any node, by time
 
-    AgedReads(Simulation simulation, Witness witness, SplittableRandom random) {
+    AgedReads(Simulation simulation, InvariantChecker invariantChecker, SplittableRandom random) {
         this.simulation = simulation;
-        this.witness = witness;
+        this.invariantChecker = invariantChecker;
         this.random = random;
     }
 
     /** Issues a read at a node. */
     void read(SimulatedNode node, Duration deadline) {
-        executed.put(simulation.now(), witness.executed());
+        executed.put(simulation.now(), invariantChecker.executed());
         if (random.nextBoolean()) {
             Duration age = Duration.ofMillis(1 + random.nextInt(AGE_TICKS_MAX));
             Map.Entry<Long, Long> then =
                     executed.floorEntry(simulation.now() - node.clock().micros(age.toNanos()));
             read(node, Freshness.within(age), then == null ? 0 : then.getValue(), deadline);
         } else {
-            read(node, Freshness.after(Bookmark.at(witness.executed())), witness.executed(), deadline);
+            read(
+                    node,
+                    Freshness.after(Bookmark.at(invariantChecker.executed())),
+                    invariantChecker.executed(),
+                    deadline);
         }
     }
 

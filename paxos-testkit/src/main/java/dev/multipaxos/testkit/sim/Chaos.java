@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 final class Chaos {
 
     /** The faults that are injected at a point in time. The other faults are properties of a message, disk or clock. */
-    private static final List<Fault> AT_A_MOMENT = List.of(
+    private static final List<Fault> SCHEDULED_FAULTS = List.of(
             Fault.ONE_WAY_CUT,
             Fault.PARTITION,
             Fault.CLOG,
@@ -60,7 +60,7 @@ final class Chaos {
     private final SimulatedNetwork network;
     private final List<Fault> drawn;
     // A separate generator, so that leadership transfers do not affect other random choices.
-    private final SplittableRandom handing;
+    private final SplittableRandom transferRandom;
 
     // The current strike's generator, so that skipping a strike does not change the others.
     private SplittableRandom random;
@@ -78,23 +78,23 @@ final class Chaos {
         this.schedule = random;
         this.random = random;
         this.network = network;
-        this.drawn = AT_A_MOMENT.stream().filter(swarm::drew).toList();
-        this.handing = new SplittableRandom(swarm.parameters().jitterSeed());
+        this.drawn = SCHEDULED_FAULTS.stream().filter(swarm::drew).toList();
+        this.transferRandom = new SplittableRandom(swarm.parameters().jitterSeed());
         if (swarm.has(Fault.HAND_OVER)) {
-            planHandOver();
+            scheduleTransfer();
         }
     }
 
-    private void planHandOver() {
-        simulation.later(1 + handing.nextInt(4 * swarm.chaosMicros()), this::handOver);
+    private void scheduleTransfer() {
+        simulation.later(1 + transferRandom.nextInt(4 * swarm.chaosMicros()), this::handOver);
     }
 
     private void handOver() {
         if (simulation.isCalm()) {
             return;
         }
-        planHandOver();
-        int to = handing.nextInt(1 + swarm.quorums().voters());
+        scheduleTransfer();
+        int to = transferRandom.nextInt(1 + swarm.quorums().voters());
         for (SimulatedNode node : simulation.nodes()) {
             if (node.isLeader()) {
                 simulation.observer().struck(Fault.HAND_OVER);
@@ -141,7 +141,7 @@ final class Chaos {
             case SWIZZLE_CLOG -> swizzle();
             case LEADER_CUT_OFF -> cutOffLeaders();
             case LATE_MESSAGES -> delayMessages(node);
-            case LEADER_UNTOLD -> leaveLeaderUntold(node);
+            case LEADER_UNTOLD -> hideNewBallotFromLeader(node);
             case LATE_VOTER -> delayVoter(node);
             case LATE_GRANTS -> delayGrants();
             case KILL -> down(node, false);
@@ -153,9 +153,9 @@ final class Chaos {
             case READ_ERROR -> failRead(node);
             case DISK_FULL -> fillDisk(node);
             case ROT, LOST_WRITE, MISDIRECTED_WRITE -> damage(fault, node);
-            case WIPED_DISK -> simulation.strangers().wipe(node);
-            case OLD_DISK -> simulation.strangers().restoreOldCopy(node, random.split());
-            case TWIN -> simulation.strangers().startTwin(node, random.split());
+            case WIPED_DISK -> simulation.impostorFaults().wipe(node);
+            case OLD_DISK -> simulation.impostorFaults().restoreOldCopy(node, random.split());
+            case TWIN -> simulation.impostorFaults().startTwin(node, random.split());
             case FOREIGN_STORE, FOREIGN_DIRECTORY, FOREIGN_JOINER ->
                 simulation.foreignState().strike(fault, node, random);
             case PAUSE -> node.pauseUntil(simulation.now() + duration());
@@ -234,7 +234,7 @@ final class Chaos {
         network.delay(receiver.id(), simulation.now() + duration(), kind::isInstance);
     }
 
-    private void leaveLeaderUntold(SimulatedNode witness) {
+    private void hideNewBallotFromLeader(SimulatedNode witness) {
         int election = swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
         long asleep = (3L + random.nextInt(6)) * election;
         long othersLost = asleep - random.nextInt(3 * election);
@@ -243,7 +243,7 @@ final class Chaos {
             network.delay(
                     leader.id(),
                     simulation.now() + asleep + 2L * election,
-                    message -> leader.ledBallot().isBelow(told(message)));
+                    message -> leader.ledBallot().isBelow(ballotOf(message)));
             simulation.later(othersLost, () -> {
                 for (SimulatedNode later : simulation.nodes()) {
                     if (later != leader && later.isLeader() && !simulation.isCalm()) {
@@ -308,7 +308,7 @@ final class Chaos {
     }
 
     /** {@return the ballot in a message, which makes its receiver abandon all lower ballots} */
-    private static Ballot told(Message message) {
+    private static Ballot ballotOf(Message message) {
         if (message instanceof Message.Prepare prepare) {
             return prepare.ballot();
         } else if (message instanceof Message.Accept accept) {
@@ -364,7 +364,7 @@ final class Chaos {
             down(node, random.nextBoolean());
         }
         node.disk().fill(random.nextInt(swarm.segmentBytes() * (1 + random.nextInt(6))));
-        simulation.later(4 * duration(), node.disk()::makeRoom);
+        simulation.later(4 * duration(), node.disk()::freeSpace);
     }
 
     /**
@@ -375,14 +375,14 @@ final class Chaos {
     private void damage(Fault fault, SimulatedNode drawn) {
         boolean founded = simulation.nodes().stream().allMatch(SimulatedNode::isConfirmed);
         Stream.concat(Stream.of(drawn), simulation.nodes().stream())
-                .filter(node -> founded && node.stranger() == null && !node.isGone() && mayBeDamaged(node))
+                .filter(node -> founded && node.impostor() == null && !node.isGone() && mayBeDamaged(node))
                 .findFirst()
                 .ifPresent(node -> damageOf(fault, node));
     }
 
     private boolean mayBeDamaged(SimulatedNode node) {
         long others = simulation.nodes().stream()
-                .filter(other -> other != node && other.isSpoiled())
+                .filter(other -> other != node && other.countsAsFaulty())
                 .count();
         return swarm.unbounded() || others < swarm.quorums().voters() - swarm.needed();
     }

@@ -26,7 +26,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     private static final int COMPARED = 16; // Larger states are compared once in this many slots or queries.
 
     private final GuardedWorkload<C, R> workload;
-    private final Precedents<C, R> precedents;
+    private final DeterminismCheck<C, R> determinismCheck;
     private final SplittableRandom random;
     private final int node;
     private final int life;
@@ -49,24 +49,24 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     /** Starts a run of a node. {@code files} holds the data that outlives the run, or is null if there is none. */
     CheckedMachine(
             GuardedWorkload<C, R> workload,
-            Precedents<C, R> precedents,
+            DeterminismCheck<C, R> determinismCheck,
             SplittableRandom random,
             int node,
             int life,
             @Nullable Store files) {
         this.workload = workload;
-        this.precedents = precedents;
+        this.determinismCheck = determinismCheck;
         this.random = random;
         this.node = node;
         this.life = life;
         this.inner = files == null ? workload.machine() : workload.machine(files.next(node, life));
         this.store = files != null && inner instanceof DurableStateMachine<C, R> durable
-                ? new CheckedStore(workload, durable, files, random.split(), this::who)
+                ? new CheckedStore(workload, durable, files, random.split(), this::describeNode)
                 : null;
     }
 
     /** {@return a description of the owning node, for messages} */
-    private String who() {
+    private String describeNode() {
         return "node " + node + (life == 1 ? "" : " in incarnation " + life)
                 + (restoredAt == 0 ? "" : " (restored from its snapshot of slot " + restoredAt + ")")
                 + (openedAt <= 0 || restoredAt > 0 ? "" : " (its store held slot " + openedAt + ")");
@@ -74,13 +74,13 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     @Override
     public Bytes apply(Context at, Bytes payload) {
-        Bytes encodedCommand = Load.workloads(payload);
+        Bytes encodedCommand = Load.workloadPart(payload);
         C command = workload.command(encodedCommand);
-        precedents.moments().executed(Load.id(payload), at, index++);
-        R answer = workload.apply(inner, at, command, this::who);
+        determinismCheck.executionTimes().executed(Load.id(payload), at, index++);
+        R answer = workload.apply(inner, at, command, this::describeNode);
         Bytes encoded = workload.encoded(answer);
-        precedents.answered(Load.id(payload), at.slot(), command, answer, encoded, this::who);
-        happened(at);
+        determinismCheck.answered(Load.id(payload), at.slot(), command, answer, encoded, this::describeNode);
+        recordChange(at);
         if (workload.isCanonical()) {
             since.add(command);
         }
@@ -97,13 +97,13 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     @Override
     public @Nullable Instant nextTimer() {
-        return workload.nextTimer(inner, this::who);
+        return workload.nextTimer(inner, this::describeNode);
     }
 
     @Override
     public void onTimer(Context at) {
-        workload.onTimer(inner, at, this::who);
-        happened(at);
+        workload.onTimer(inner, at, this::describeNode);
+        recordChange(at);
         if (trial != null) {
             trial.timer(at);
         }
@@ -111,22 +111,22 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     @Override
     public void sessionEnded(Context at, long session) {
-        workload.sessionEnded(inner, at, session, this::who);
-        precedents.moments().ended(session, at, index);
-        happened(at);
+        workload.sessionEnded(inner, at, session, this::describeNode);
+        determinismCheck.executionTimes().ended(session, at, index);
+        recordChange(at);
         if (trial != null) {
             trial.sessionEnded(at, session);
         }
     }
 
-    private void happened(Context at) {
+    private void recordChange(Context at) {
         changed = true;
         last = new SnapshotTrial.Place(at);
     }
 
     @Override
     public OptionalLong digest(Context at) {
-        return workload.digest(inner, at, this::who);
+        return workload.digest(inner, at, this::describeNode);
     }
 
     /** Called after a slot has been executed. */
@@ -138,14 +138,14 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         }
         changed = false;
         if (trial != null) {
-            trial.mustWaitFor(nextTimer());
+            trial.checkNextTimer(nextTimer());
         }
         if (stateBytes <= SMALL_BYTES || slot % COMPARED == 0) {
             compareState();
-            precedents.digested(slot, workload.digest(inner, last, this::who), this::who);
+            determinismCheck.digested(slot, workload.digest(inner, last, this::describeNode), this::describeNode);
         }
         if (trial == null && random.nextInt(TRIALS) == 0) {
-            trial = new SnapshotTrial<>(workload, inner, last, slot, this::who, random, copy);
+            trial = new SnapshotTrial<>(workload, inner, last, slot, this::describeNode, random, copy);
             copy = null;
         } else if (trial != null && trial.isOver()) {
             finish(trial);
@@ -158,7 +158,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
      * not replaced, because the copy has a different store.
      */
     private void finish(SnapshotTrial<C, R> over) {
-        if (store == null && !(inner instanceof Detached)) {
+        if (store == null && !(inner instanceof StandaloneStore)) {
             inner = over.finish(inner);
             restoredAt = over.slot();
         } else {
@@ -170,8 +170,8 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     /** Compares the whole state with that of the other replicas after this slot, if snapshots are canonical. */
     void compareState() {
         if (workload.isCanonical()) {
-            Bytes state = workload.state(inner, this::who);
-            precedents.reached(slot, state, comparedAt, since, this::who);
+            Bytes state = workload.state(inner, this::describeNode);
+            determinismCheck.reached(slot, state, comparedAt, since, this::describeNode);
             stateBytes = state.length();
             comparedAt = slot;
             since.clear();
@@ -180,15 +180,15 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     @Override
     public Bytes query(Context at, Bytes payload) {
-        C query = workload.command(Load.workloads(payload));
-        precedents.moments().read(Load.id(payload), at);
+        C query = workload.command(Load.workloadPart(payload));
+        determinismCheck.executionTimes().read(Load.id(payload), at);
         boolean compared = workload.isCanonical() && (stateBytes <= SMALL_BYTES || random.nextInt(COMPARED) == 0);
-        Bytes before = compared ? workload.state(inner, this::who) : Bytes.EMPTY;
-        R answer = workload.query(inner, at, query, this::who);
-        Bytes after = compared ? workload.state(inner, this::who) : Bytes.EMPTY;
+        Bytes before = compared ? workload.state(inner, this::describeNode) : Bytes.EMPTY;
+        R answer = workload.query(inner, at, query, this::describeNode);
+        Bytes after = compared ? workload.state(inner, this::describeNode) : Bytes.EMPTY;
         workload.check(
                 before.equals(after),
-                () -> "query must not change anything: " + query + " at " + who() + ", after slot " + slot
+                () -> "query must not change anything: " + query + " at " + describeNode() + ", after slot " + slot
                         + ", changed the snapshot: " + GuardedWorkload.difference(before, after));
         Bytes encoded = workload.encoded(answer);
         workload.checkDecodes(answer, encoded);
@@ -197,7 +197,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     @Override
     public Snapshot snapshot() {
-        return workload.capture(inner, this::who);
+        return workload.capture(inner, this::describeNode);
     }
 
     @Override
@@ -208,13 +208,13 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     /** Restores the state from a snapshot of the given slot. */
     void restore(long snapshotSlot, InputStream in) throws IOException {
         Bytes snapshot = Bytes.wrap(in.readAllBytes());
-        becomes(snapshotSlot);
+        resetTo(snapshotSlot);
         restoredAt = snapshotSlot;
-        workload.restore(inner, snapshotSlot, snapshot, this::who);
+        workload.restore(inner, snapshotSlot, snapshot, this::describeNode);
         compareState();
     }
 
-    private void becomes(long another) {
+    private void resetTo(long another) {
         slot = another;
         changed = false;
         since.clear();
@@ -239,36 +239,36 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     /** Opens the store and resumes from its content. */
     long open(CheckedStore own, Consumer<DurableStateMachine.Entry> entries) {
         long opened = own.open(entries);
-        becomes(Math.max(0, opened));
+        resetTo(Math.max(0, opened));
         openedAt = slot;
-        mustBeAsBehind("its store reports slot " + slot);
+        checkStateAfterSlot("its store reports slot " + slot);
         return opened;
     }
 
     /** Installs a snapshot of the given slot, which replaces the content of the store. */
     void install(CheckedStore own, long snapshotSlot, List<DurableStateMachine.Entry> entries, InputStream in) {
         own.install(snapshotSlot, entries, in);
-        becomes(snapshotSlot);
+        resetTo(snapshotSlot);
         restoredAt = snapshotSlot;
-        mustBeAsBehind("`install` has installed a snapshot of slot " + slot);
+        checkStateAfterSlot("`install` has installed a snapshot of slot " + slot);
     }
 
-    private void mustBeAsBehind(String why) {
+    private void checkStateAfterSlot(String why) {
         if (workload.isCanonical()) {
-            Bytes state = workload.state(inner, this::who);
-            precedents.holds(slot, state, this::who, why);
+            Bytes state = workload.state(inner, this::describeNode);
+            determinismCheck.holds(slot, state, this::describeNode, why);
             stateBytes = state.length();
             comparedAt = slot;
         }
     }
 
     /** Called when the node's process has ended. */
-    void end(boolean inGoodOrder, boolean powerLost) {
+    void end(boolean cleanShutdown, boolean powerLost) {
         forgetTrial();
         workload.leave(copy);
         if (store == null) {
             workload.leave(inner);
-        } else if (inGoodOrder) {
+        } else if (cleanShutdown) {
             store.stop();
         } else {
             store.end(powerLost);

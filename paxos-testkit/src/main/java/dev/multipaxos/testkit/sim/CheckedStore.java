@@ -19,30 +19,30 @@ final class CheckedStore {
     private final DurableStateMachine<?, ?> machine;
     private final Store store;
     private final SplittableRandom random;
-    private final Supplier<String> who;
+    private final Supplier<String> describeOwner;
 
     CheckedStore(
             GuardedWorkload<?, ?> workload,
             DurableStateMachine<?, ?> machine,
             Store store,
             SplittableRandom random,
-            Supplier<String> who) {
+            Supplier<String> describeOwner) {
         this.workload = workload;
         this.machine = machine;
         this.store = store;
         this.random = random;
-        this.who = who;
+        this.describeOwner = describeOwner;
     }
 
     private void check(@Nullable String problem) {
-        workload.check(problem == null, () -> "store: " + who.get() + ": " + problem);
+        workload.check(problem == null, () -> "store: " + describeOwner.get() + ": " + problem);
     }
 
     /** {@return the last slot that the store holds, or {@link DurableStateMachine#LOST}} */
     long open(Consumer<Entry> entries) {
         List<Entry> found = new ArrayList<>();
         workload.places().opens(machine);
-        long slot = workload.guard(() -> "store: `open` of " + who.get(), () -> machine.open(found::add));
+        long slot = workload.guard(() -> "store: `open` of " + describeOwner.get(), () -> machine.open(found::add));
         check(store.facts().opens(slot, found));
         long durable = durableSlot();
         check(
@@ -58,7 +58,7 @@ final class CheckedStore {
     /** Ends a slot. */
     void executed(long slot, List<Entry> changed) {
         store.facts().executes(slot, changed);
-        workload.guard(() -> "store: `executed(" + slot + ", …)` of " + who.get(), () -> {
+        workload.guard(() -> "store: `executed(" + slot + ", …)` of " + describeOwner.get(), () -> {
             machine.executed(slot, changed);
             return true;
         });
@@ -74,15 +74,15 @@ final class CheckedStore {
 
     /** {@return the last slot that is guaranteed to survive a crash} */
     long durableSlot() {
-        long slot = workload.guard(() -> "store: `durableSlot` of " + who.get(), machine::durableSlot);
-        check(store.facts().saysDurable(slot));
+        long slot = workload.guard(() -> "store: `durableSlot` of " + describeOwner.get(), machine::durableSlot);
+        check(store.facts().recordDurable(slot));
         return slot;
     }
 
     /** Replaces the whole content of the store with a snapshot. */
     void install(long slot, List<Entry> all, InputStream in) {
         store.facts().installs(slot, all);
-        workload.guard(() -> "store: `install(" + slot + ", …)` of " + who.get(), () -> {
+        workload.guard(() -> "store: `install(" + slot + ", …)` of " + describeOwner.get(), () -> {
             machine.install(slot, all, in);
             return true;
         });
@@ -94,7 +94,7 @@ final class CheckedStore {
     }
 
     /** Simulates a power loss while the state machine is running. */
-    void stopAtOnce() {
+    void losePower() {
         store.end(true, random);
     }
 
@@ -102,18 +102,18 @@ final class CheckedStore {
     void end(boolean powerLost) {
         store.end(powerLost, random);
         close();
-        store.isLeft();
+        store.deleteAbandoned();
     }
 
     /** Called when the process has shut down cleanly. */
     void stop() {
         close();
         store.end(false, random);
-        store.isLeft();
+        store.deleteAbandoned();
     }
 
     private void close() {
-        workload.guard(() -> "store: `close` of " + who.get(), () -> {
+        workload.guard(() -> "store: `close` of " + describeOwner.get(), () -> {
             workload.places().close(machine);
             return true;
         });

@@ -21,26 +21,33 @@ final class Clients {
     private final Simulation simulation;
     private final Swarm swarm;
     private final SplittableRandom random;
-    private final Witness witness;
+    private final InvariantChecker invariantChecker;
     private final List<RemoteClient> remote = new ArrayList<>();
     private final List<Open> calls = new ArrayList<>();
     private final AgedReads agedReads;
-    private final long mostAsked;
+    private final long callsMax;
     private long asked;
 
     /** A pending call at a member. It must complete by {@code dueMicros}, unless the member is paused then. */
     record Open(SimulatedNode node, int life, long id, long dueMicros, CompletableFuture<@Nullable Void> ended) {}
 
-    Clients(Simulation simulation, Swarm swarm, SplittableRandom random, Witness witness, long mostAsked) {
+    Clients(
+            Simulation simulation,
+            Swarm swarm,
+            SplittableRandom random,
+            InvariantChecker invariantChecker,
+            long callsMax) {
         this.simulation = simulation;
         this.swarm = swarm;
         this.random = random;
-        this.witness = witness;
+        this.invariantChecker = invariantChecker;
         this.agedReads = new AgedReads(
-                simulation, witness, new SplittableRandom(swarm.parameters().jitterSeed()));
-        this.mostAsked = mostAsked;
+                simulation,
+                invariantChecker,
+                new SplittableRandom(swarm.parameters().jitterSeed()));
+        this.callsMax = callsMax;
         for (int i = 0; i < swarm.remoteClients(); i++) {
-            remote.add(new RemoteClient(simulation, swarm, random.split(), witness, FIRST_REMOTE + i));
+            remote.add(new RemoteClient(simulation, swarm, random.split(), invariantChecker, FIRST_REMOTE + i));
         }
     }
 
@@ -56,14 +63,14 @@ final class Clients {
                 null,
                 0,
                 0,
-                this::callSomewhere);
+                this::callRandomNode);
     }
 
-    private void callSomewhere() {
+    private void callRandomNode() {
         if (!simulation.isCalm()) {
             planCall();
             if (random.nextInt(32) == 0) {
-                mustBeInTime(); // Checking on every call would be too expensive.
+                checkDeadlines(); // Checking on every call would be too expensive.
             }
             SimulatedNode node =
                     simulation.nodes().get(random.nextInt(simulation.nodes().size()));
@@ -78,10 +85,10 @@ final class Clients {
     }
 
     /** Checks that every call completes by its deadline. A node that was paused gets a grace period. */
-    private void mustBeInTime() {
+    private void checkDeadlines() {
         for (Open call : open()) {
             Checks.check(
-                    simulation.now() <= call.dueMicros || simulation.now() - call.node.stillUntil() <= GRACE_MICROS,
+                    simulation.now() <= call.dueMicros || simulation.now() - call.node.latestPauseEnd() <= GRACE_MICROS,
                     () -> "calls: call " + call.id + " at node " + call.node.id() + " is still pending "
                             + (simulation.now() - call.dueMicros) / 1_000 + " ms after it should have completed");
         }
@@ -89,7 +96,7 @@ final class Clients {
 
     /** {@return whether another call is allowed, because clients stop after a maximum number of calls} */
     boolean mayAsk() {
-        return asked++ < mostAsked;
+        return asked++ < callsMax;
     }
 
     /** {@return the number of attempted calls} */
@@ -119,7 +126,7 @@ final class Clients {
     }
 
     private void read(SimulatedNode node, Load.Call call, Duration deadline, Runnable answered) {
-        witness.askedToRead(call.id());
+        invariantChecker.askedToRead(call.id());
         if (node.holdsLease()) {
             simulation.observer().hit(Situation.READ_WITH_LEASE);
         }
@@ -136,7 +143,7 @@ final class Clients {
     /** Proposes a command at a member and runs the callback on success. */
     void propose(SimulatedNode node, Duration deadline, Runnable answered) {
         Load.Call call = simulation.load().command(node.id());
-        witness.asked(call.id(), call.command());
+        invariantChecker.asked(call.id(), call.command());
         int installs = node.installs();
         await(node, call.id(), deadline, () -> node.propose(call.command(), deadline), () -> {
             if (node.installs() != installs) {

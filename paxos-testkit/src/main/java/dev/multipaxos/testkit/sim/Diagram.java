@@ -56,7 +56,7 @@ final class Diagram {
     private final double column;
     private final double width;
     private final Lifeline[] lines;
-    private final Svg behind = new Svg();
+    private final Svg background = new Svg();
     private final Svg front = new Svg();
     private final Svg arrows = new Svg();
 
@@ -71,8 +71,8 @@ final class Diagram {
         this.title = title;
         this.violation = violation;
         this.lines = new Lifeline[trace.nodes() + 1];
-        double room = (WIDTH_MIN - LEFT - RIGHT) / trace.nodes();
-        this.column = Math.max(COLUMN_MIN, Math.min(COLUMN_MAX, room));
+        double available = (WIDTH_MIN - LEFT - RIGHT) / trace.nodes();
+        this.column = Math.max(COLUMN_MIN, Math.min(COLUMN_MAX, available));
         this.width = Math.max(WIDTH_MIN, LEFT + column * trace.nodes() + RIGHT);
     }
 
@@ -101,7 +101,7 @@ final class Diagram {
                 show(step);
             }
         }
-        sayQuiet();
+        drawHiddenCount();
         return finish();
     }
 
@@ -163,25 +163,25 @@ final class Diagram {
             return;
         }
         if (quiet >= QUIET_MIN) {
-            sayQuiet();
+            drawHiddenCount();
         }
         y += ROW;
         boolean failing = violation != null && step.event() == violation.event();
         if (failing) {
-            behind.box("failed", 0, y - ROW / 2, width, ROW);
+            background.box("failed", 0, y - ROW / 2, width, ROW);
         }
         if (step.event() != event) {
-            behind.text("time", "end", LEFT - 46, y + 3, Long.toString(step.micros()) + " µs");
-            behind.text("time", "end", LEFT - 6, y + 3, "#" + step.event());
+            background.text("time", "end", LEFT - 46, y + 3, Long.toString(step.micros()) + " µs");
+            background.text("time", "end", LEFT - 6, y + 3, "#" + step.event());
         }
         event = step.event();
         rowIsFresh = true;
     }
 
-    private void sayQuiet() {
+    private void drawHiddenCount() {
         if (quiet > 0) {
             y += THIN_ROW;
-            behind.text("quiet", "start", LEFT + 4, y + 3, "⋯ " + quiet + " repeated messages");
+            background.text("quiet", "start", LEFT + 4, y + 3, "⋯ " + quiet + " repeated messages");
             quiet = 0;
             event = -1;
         }
@@ -205,7 +205,7 @@ final class Diagram {
         } else if (step instanceof Step.World world) {
             row(world);
             rowIsFresh = false;
-            behind.box("band", LEFT, y - ROW / 2 + 1, width - LEFT, ROW - 2);
+            background.box("band", LEFT, y - ROW / 2 + 1, width - LEFT, ROW - 2);
             front.text("band-text", "start", LEFT + 6, y + 4, cut(world.what()));
         } else if (step instanceof Step.AtNode at) {
             showAtNode(at);
@@ -316,36 +316,37 @@ final class Diagram {
         Svg page = new Svg();
         page.text("title", "start", 8, 18, title);
         if (violation != null) {
-            sayViolation("✕ " + violation.what());
+            drawViolation("✕ " + violation.what());
         }
         double bottom = y + ROW;
         for (Origin origin : origins.values()) {
             if (!landed.contains(origin.sent().flight())) {
-                onItsWay(origin);
+                drawInFlight(origin);
             }
         }
         for (int node = 1; node <= trace.nodes(); node++) {
-            lines[node].draw(behind, bottom);
+            lines[node].draw(background, bottom);
             page.text("name", "middle", x(node), HEAD - 12, "node " + node);
             page.text("name", "middle", x(node), bottom + 16, "node " + node);
         }
         legend(page, bottom + 38);
-        return page.with(behind).with(arrows).with(front).document(width, bottom + 48, STYLE);
+        return page.with(background).with(arrows).with(front).document(width, bottom + 48, STYLE);
     }
 
     /** Writes the violation, wrapped over as many rows as needed. */
-    private void sayViolation(String what) {
+    private void drawViolation(String what) {
         y += ROW / 2;
-        int room = (int) (width / CHAR) - 4;
-        for (int from = 0; from < what.length(); from += room) {
+        int available = (int) (width / CHAR) - 4;
+        for (int from = 0; from < what.length(); from += available) {
             y += ROW;
-            behind.box("failed", 0, y - ROW / 2, width, ROW);
-            front.text("failed-text", "start", 8, y + 4, what.substring(from, Math.min(what.length(), from + room)));
+            background.box("failed", 0, y - ROW / 2, width, ROW);
+            front.text(
+                    "failed-text", "start", 8, y + 4, what.substring(from, Math.min(what.length(), from + available)));
         }
     }
 
     /** Draws a message that is still in flight at the end of the diagram. */
-    private void onItsWay(Origin origin) {
+    private void drawInFlight(Origin origin) {
         double from = x(origin.sent().from());
         double side = Math.signum(x(origin.sent().to()) - from);
         arrows.line("open", from, origin.y(), from + side * 0.16 * column, origin.y() + 8);

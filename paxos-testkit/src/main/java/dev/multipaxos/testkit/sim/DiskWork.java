@@ -34,7 +34,7 @@ final class DiskWork {
                     Situation.STOPPED_BY_DISK,
                     "the storage of node " + node.id() + " fails without an injected fault");
             return false;
-        } catch (LifeEnded e) {
+        } catch (SimulatedPowerLoss e) {
             fails(e, Situation.STOPPED_BY_DISK, "unexpected power loss at node " + node.id());
             return false;
         } catch (UncheckedIOException e) { // The disk failed while the state machine was being restored.
@@ -51,15 +51,15 @@ final class DiskWork {
      *
      * @return whether the node is still running
      */
-    boolean besideLog(Work work) {
-        return endures(work, () -> node.observer().hit(Situation.SNAPSHOT_FAILED));
+    boolean runNonEssential(Work work) {
+        return runTolerating(work, () -> node.observer().hit(Situation.SNAPSHOT_FAILED));
     }
 
-    private boolean endures(Work work, Runnable failed) {
+    private boolean runTolerating(Work work, Runnable failed) {
         boolean failedBefore = disk.hasFailed();
         boolean up = onDisk(work);
         if (up && disk.hasFailed() && !failedBefore) {
-            disk.isEndured();
+            disk.clearFailure();
             failed.run();
         }
         return up;
@@ -67,7 +67,7 @@ final class DiskWork {
 
     /** Runs a scrub step. Unreadable data is left for the next round. */
     boolean scrub(Work step) {
-        return endures(step, () -> node.note(Step.Kind.NOTE, () -> "cannot read what it scrubs"));
+        return runTolerating(step, () -> node.note(Step.Kind.NOTE, () -> "cannot read what it scrubs"));
     }
 
     /**

@@ -4,9 +4,9 @@ import static dev.multipaxos.testkit.sim.Checks.check;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
-import dev.multipaxos.wire.Pinned;
-import dev.multipaxos.wire.RecordCodec;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RecordCodec;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -28,8 +28,8 @@ final class DurableFacts {
     private final TreeMap<Long, Integer> durableAt =
             new TreeMap<>(); // The number of durable records, by journal position.
     private int lost; // records appended but not found at the last start
-    private int keptUnforced; // unsynced records found at the last start
-    private boolean damageTold; // whether the last start reported corruption
+    private int keptUnsynced; // unsynced records found at the last start
+    private boolean corruptionReported; // whether the last start reported corruption
     private int lives; // the number of starts that read the disk
 
     private Ballot promised = Ballot.ZERO;
@@ -39,7 +39,7 @@ final class DurableFacts {
     private long trimmedUpTo; // the durable trim point
     private long trimsUpTo; // the requested trim point, which may be higher
     private int restated; // Records before this index that belong to no slot were rewritten.
-    private final Map<Integer, Pinned> pinned =
+    private final Map<Integer, PeerStorageRecord> pinned =
             new TreeMap<>(); // The latest run of each peer that the journal records.
     private final BitSet valued = new BitSet(); // by slot: the journal has a value, or had one in this run
     private final List<Ballot> votes = new ArrayList<>(); // the ballot of the last vote in each slot, from slot 1
@@ -74,8 +74,8 @@ final class DurableFacts {
         return lost;
     }
 
-    int keptUnforced() {
-        return keptUnforced;
+    int keptUnsynced() {
+        return keptUnsynced;
     }
 
     // ---- the journal ----
@@ -89,7 +89,7 @@ final class DurableFacts {
      * must have been on disk when the install was first recorded. The snapshot may be corrupted before the record is
      * durable, and the record can still be recovered if its fsync was in flight when the power failed.
      */
-    void saysInstalled(long slot) {
+    void checkInstalled(long slot) {
         check(
                 slot <= installed || snapshots.covers(slot),
                 () -> "durable before said: node " + node + " writes that a snapshot of slot " + slot
@@ -116,17 +116,17 @@ final class DurableFacts {
                         + JournalMatch.difference(found, appended));
         first = match.first();
         lost = appended.size() - match.end();
-        keptUnforced = match.end() - durable;
+        keptUnsynced = match.end() - durable;
         appended.subList(match.end(), appended.size()).clear();
         valued.clear();
         pinned.clear();
         found.forEach(this::note);
-        damageTold = found.stream().anyMatch(JournalMatch.Gap.class::isInstance);
+        corruptionReported = found.stream().anyMatch(JournalMatch.Gap.class::isInstance);
     }
 
     /** {@return whether the last start reported lost records} */
-    boolean wasToldOfDamage() {
-        return damageTold;
+    boolean wasCorruptionReported() {
+        return corruptionReported;
     }
 
     private boolean isObsolete(int index) {
@@ -144,7 +144,7 @@ final class DurableFacts {
 
     private void noteKnown(Bytes record) {
         try {
-            if (RecordCodec.decodeRuntimes(RecordCodec.PINNED, record) instanceof Pinned peer) {
+            if (RecordCodec.decodeRuntimes(RecordCodec.PINNED, record) instanceof PeerStorageRecord peer) {
                 pinned.merge(peer.node(), peer, (old, next) -> next.bootCount() >= old.bootCount() ? next : old);
             }
         } catch (WireException e) {
@@ -154,13 +154,13 @@ final class DurableFacts {
 
     /** {@return the latest run of a peer that the journal records, or null} */
     @Nullable
-    Pinned pinned(int other) {
+    PeerStorageRecord peerStorageRecord(int other) {
         return pinned.get(other);
     }
 
     /** {@return the boot count of that run, or 0 if there is none} */
     long knownLife(int other) {
-        Pinned known = pinned(other);
+        PeerStorageRecord known = peerStorageRecord(other);
         return known == null ? 0 : known.bootCount();
     }
 
@@ -203,7 +203,7 @@ final class DurableFacts {
     }
 
     /** Checks the trim point that the storage reports after a start. */
-    void saysTrimmed(long upTo) {
+    void checkTrimPoint(long upTo) {
         check(
                 trimmedUpTo <= upTo && upTo <= trimsUpTo,
                 () -> "trimming: node " + node + " was trimmed up to slot " + trimmedUpTo
@@ -252,16 +252,16 @@ final class DurableFacts {
     }
 
     /** Checks the recovered state against the state that was durable before, and records coverage. */
-    void mustBeFound(SimulatedNode node, Observer observer) {
+    void checkRecovered(SimulatedNode node, Observer observer) {
         check(
                 node.replica().chosenUpTo() >= trimmedUpTo(),
                 () -> "trimming: node " + node.id() + " starts with " + node.replica() + ", but has trimmed up to slot "
                         + trimmedUpTo());
-        if (wasToldOfDamage()) {
+        if (wasCorruptionReported()) {
             check(
                     node.disk().isDamaged(),
                     () -> "recovery: node " + node.id() + " reports corruption, but none was injected");
-            node.disk().isToldOf();
+            node.disk().markDetected();
         }
         if (wasTrimmed()) {
             observer.hit(Situation.TRIMMED);

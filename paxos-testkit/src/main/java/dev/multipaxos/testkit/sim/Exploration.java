@@ -27,7 +27,7 @@ final class Exploration {
 
     private final long begun = System.nanoTime();
     private final Coverage coverage = new Coverage();
-    private long handedOut; // guarded by this, as are the fields below
+    private long assigned; // guarded by this, as are the fields below
     private long done;
     private long happened;
     private long choices;
@@ -70,13 +70,13 @@ final class Exploration {
             worker.start();
             workers.add(worker);
         }
-        long sayAt = begun + TimeUnit.MILLISECONDS.toNanos(PROGRESS_MILLIS);
+        long reportAt = begun + TimeUnit.MILLISECONDS.toNanos(PROGRESS_MILLIS);
         for (Thread worker : workers) {
             while (worker.isAlive()) {
-                worker.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(sayAt - System.nanoTime())));
-                if (System.nanoTime() - sayAt >= 0) {
+                worker.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(reportAt - System.nanoTime())));
+                if (System.nanoTime() - reportAt >= 0) {
                     out.println(summary());
-                    sayAt += TimeUnit.MILLISECONDS.toNanos(PROGRESS_MILLIS);
+                    reportAt += TimeUnit.MILLISECONDS.toNanos(PROGRESS_MILLIS);
                 }
             }
         }
@@ -100,11 +100,11 @@ final class Exploration {
     }
 
     private synchronized long next() {
-        boolean over = handedOut == seeds
+        boolean over = assigned == seeds
                 || failedAt != Long.MAX_VALUE
                 || broken != null
                 || (nanos >= 0 && System.nanoTime() - begun >= nanos);
-        return over ? -1 : handedOut++;
+        return over ? -1 : assigned++;
     }
 
     private synchronized void ran(Result result) {

@@ -86,10 +86,10 @@ final class FileContent {
 
     void force() {
         int first = Integer.MAX_VALUE;
-        boolean something = false;
+        boolean hasData = false;
         for (Write write : unforced) {
             first = Math.min(first, write.position);
-            something |= !isZero(write.bytes);
+            hasData |= !isZero(write.bytes);
             hidden.removeIf(
                     piece -> piece.position < write.end() && piece.position + piece.bytes.length > write.position);
             if (write.lost) {
@@ -101,7 +101,7 @@ final class FileContent {
             }
             forcedSize = write.sizeAfter;
         }
-        if (something) {
+        if (hasData) {
             marked = Math.max(marked, first);
         }
         unforced.clear();
@@ -127,9 +127,9 @@ final class FileContent {
 
     private static byte[] put(byte[] target, int position, byte[] bytes) {
         int end = position + bytes.length;
-        byte[] roomy = end <= target.length ? target : Arrays.copyOf(target, Math.max(end, 2 * target.length));
-        System.arraycopy(bytes, 0, roomy, position, bytes.length);
-        return roomy;
+        byte[] grown = end <= target.length ? target : Arrays.copyOf(target, Math.max(end, 2 * target.length));
+        System.arraycopy(bytes, 0, grown, position, bytes.length);
+        return grown;
     }
 
     boolean isJournal() {
@@ -173,12 +173,12 @@ final class FileContent {
         for (Write write : unforced) {
             longest = Math.max(longest, write.end());
         }
-        int mood = random.nextInt(4); // keep all writes, none, or a random subset
+        int mode = random.nextInt(4); // keep all writes, none, or a random subset
         int[] survives = new int[longest / sectorBytes + 1];
         for (int sector = 0; sector < survives.length; sector++) {
-            survives[sector] = mood == 0 ? unforced.size() : mood == 1 ? 0 : random.nextInt(unforced.size() + 1);
+            survives[sector] = mode == 0 ? unforced.size() : mode == 1 ? 0 : random.nextInt(unforced.size() + 1);
         }
-        int sizeSurvives = mood == 0 ? unforced.size() : mood == 1 ? 0 : random.nextInt(unforced.size() + 1);
+        int sizeSurvives = mode == 0 ? unforced.size() : mode == 1 ? 0 : random.nextInt(unforced.size() + 1);
         forced = Arrays.copyOf(forced, longest);
         for (int i = 0; i < unforced.size(); i++) {
             Write write = unforced.get(i);
@@ -197,13 +197,13 @@ final class FileContent {
     }
 
     /** {@return a copy with the actual content of the disk after all unsynced writes have been flushed} */
-    FileContent platter() {
-        FileContent platter = copy();
-        platter.force();
-        platter.showHidden(damageableTo());
-        platter.now = Arrays.copyOf(platter.forced, Math.max(platter.forced.length, platter.forcedSize));
-        platter.size = platter.forcedSize;
-        return platter;
+    FileContent onDisk() {
+        FileContent onDisk = copy();
+        onDisk.force();
+        onDisk.showHidden(damageableTo());
+        onDisk.now = Arrays.copyOf(onDisk.forced, Math.max(onDisk.forced.length, onDisk.forcedSize));
+        onDisk.size = onDisk.forcedSize;
+        return onDisk;
     }
 
     private void showHidden(int limit) {

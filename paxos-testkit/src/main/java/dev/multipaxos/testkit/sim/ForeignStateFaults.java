@@ -10,17 +10,17 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.HelloCodec;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.PeerCodec;
-import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.stored.RecordCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +51,7 @@ final class ForeignStateFaults {
     }
 
     void strike(Fault fault, SimulatedNode node, SplittableRandom random) {
-        if (!node.isUp() || node.stranger() != null || node.pausedUntil() > simulation.now()) {
+        if (!node.isUp() || node.impostor() != null || node.pausedUntil() > simulation.now()) {
             return;
         }
         int own = (int) node.machine().slot();
@@ -87,14 +87,14 @@ final class ForeignStateFaults {
         boolean isBound = !joins || random.nextBoolean();
         Bytes founding = node.foundingRecord();
         ForeignStore store = new ForeignStore(
-                log, swarm.sessions(), isBound ? random.nextLong() | 1 : 0, FoundingRecordCodec.clusterId(founding));
+                log, swarm.sessions(), isBound ? random.nextLong() | 1 : 0, BootstrapConfigCodec.clusterId(founding));
         SimulatedDisk disk = joins ? new SimulatedDisk("empty") : node.disk().copy();
         try {
             other.start(joins ? joinerId : node.id(), founding, node.upgrades(), disk, store);
         } catch (IOException | StorageRefused e) {
             boolean isNamed = e instanceof StorageException failure && failure.code() == StorageException.Code.FOREIGN;
             check(
-                    isNamed || (!joins && node.isSpoiled()),
+                    isNamed || (!joins && node.countsAsFaulty()),
                     () -> "foreign state: the start fails for another reason: " + e);
             simulation.observer().hit(Situation.FOREIGN_STORE_REFUSED);
             return;
@@ -143,8 +143,9 @@ final class ForeignStateFaults {
     /** Connects a joining node of an earlier version, which does not verify its store and is therefore admitted. */
     private void connectJoiner(SimulatedNode node, List<Value> log, SplittableRandom random) {
         Bytes founding = node.foundingRecord();
-        long cluster = FoundingRecordCodec.clusterId(founding);
-        Levels levels = Levels.COPIES.raisedTo(new Levels(0, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE));
+        long cluster = BootstrapConfigCodec.clusterId(founding);
+        FeatureLevels levels = FeatureLevels.COPIES.raisedTo(
+                new FeatureLevels(0, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE));
         Hello hello = new Hello.Member(
                 Hello.PROTOCOL_VERSION,
                 cluster,
@@ -186,7 +187,7 @@ final class ForeignStateFaults {
     private void claim(SimulatedNode node, Envelope envelope, long progress, SplittableRandom random) {
         long next = node.replica().chosenUpTo() + 1;
         if (random.nextInt(3) == 0) {
-            Edge offer = new Edge.SnapshotOffer(new Edge.SnapshotId(progress, 1_000, 1));
+            ControlMessage offer = new ControlMessage.SnapshotOffer(new ControlMessage.SnapshotId(progress, 1_000, 1));
             node.receive(joinerId, SimulatedTransport.frame(PeerCodec.head(envelope, offer), PeerCodec.body(offer)));
             return;
         }

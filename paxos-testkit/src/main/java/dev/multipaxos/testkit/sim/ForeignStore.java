@@ -5,7 +5,7 @@ import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.execution.Outcomes;
+import dev.multipaxos.runtime.execution.ResultSink;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import java.io.InputStream;
@@ -31,7 +31,7 @@ final class ForeignStore extends IsolatedNode.AnyState implements DurableStateMa
         Execution<Bytes, Bytes> execution = new Execution<>(this, Codec.bytes(), Codec.bytes(), new Sessions(rules));
         execution.identity().bindTo(storageId, cluster);
         for (Value value : log) {
-            execution.execute(slot + 1, value, Outcomes.NONE);
+            execution.execute(slot + 1, value, ResultSink.NONE);
         }
         frozen = true;
     }

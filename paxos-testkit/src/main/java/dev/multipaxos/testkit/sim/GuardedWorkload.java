@@ -70,7 +70,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
             return work.call();
         } catch (Throwable thrown) {
             for (Throwable each = thrown; each != null; each = each.getCause()) {
-                if (each instanceof LifeEnded end) {
+                if (each instanceof SimulatedPowerLoss end) {
                     throw end;
                 }
             }
@@ -170,50 +170,52 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     StateMachine<C, R> machine() {
         Store files = new Store(places);
         StateMachine<C, R> machine = machine(files.next(0, 1));
-        return machine instanceof DurableStateMachine<C, R> durable ? new Detached<>(this, files, durable) : machine;
+        return machine instanceof DurableStateMachine<C, R> durable
+                ? new StandaloneStore<>(this, files, durable)
+                : machine;
     }
 
     /** Releases a state machine that belongs to no node. */
     void leave(@Nullable StateMachine<C, R> machine) {
-        if (machine instanceof Detached<C, R> detached) {
-            detached.close();
+        if (machine instanceof StandaloneStore<C, R> standaloneStore) {
+            standaloneStore.close();
         }
     }
 
-    R apply(StateMachine<C, R> machine, Context at, C command, Supplier<String> who) {
+    R apply(StateMachine<C, R> machine, Context at, C command, Supplier<String> owner) {
         return guard(
-                () -> "apply must not throw: slot " + at.slot() + ", " + command + ": " + who.get(),
+                () -> "apply must not throw: slot " + at.slot() + ", " + command + ": " + owner.get(),
                 () -> machine.apply(at, command));
     }
 
-    R query(StateMachine<C, R> machine, Context at, C query, Supplier<String> who) {
-        return guard(() -> "query must not throw: " + query + ": " + who.get(), () -> machine.query(at, query));
+    R query(StateMachine<C, R> machine, Context at, C query, Supplier<String> owner) {
+        return guard(() -> "query must not throw: " + query + ": " + owner.get(), () -> machine.query(at, query));
     }
 
     @Nullable
-    Instant nextTimer(StateMachine<C, R> machine, Supplier<String> who) {
-        return this.<@Nullable Instant>guard(() -> "nextTimer must not throw: " + who.get(), machine::nextTimer);
+    Instant nextTimer(StateMachine<C, R> machine, Supplier<String> owner) {
+        return this.<@Nullable Instant>guard(() -> "nextTimer must not throw: " + owner.get(), machine::nextTimer);
     }
 
-    void onTimer(StateMachine<C, R> machine, Context at, Supplier<String> who) {
-        guard(() -> "onTimer must not throw: slot " + at.slot() + ": " + who.get(), () -> {
+    void onTimer(StateMachine<C, R> machine, Context at, Supplier<String> owner) {
+        guard(() -> "onTimer must not throw: slot " + at.slot() + ": " + owner.get(), () -> {
             machine.onTimer(at);
             return true;
         });
     }
 
-    void sessionEnded(StateMachine<C, R> machine, Context at, long session, Supplier<String> who) {
+    void sessionEnded(StateMachine<C, R> machine, Context at, long session, Supplier<String> owner) {
         guard(
-                () -> "sessionEnded must not throw: slot " + at.slot() + ", session " + session + ": " + who.get(),
+                () -> "sessionEnded must not throw: slot " + at.slot() + ", session " + session + ": " + owner.get(),
                 () -> {
                     machine.sessionEnded(at, session);
                     return true;
                 });
     }
 
-    OptionalLong digest(StateMachine<C, R> machine, Context at, Supplier<String> who) {
+    OptionalLong digest(StateMachine<C, R> machine, Context at, Supplier<String> owner) {
         return guard(
-                () -> "digest must not throw: after slot " + at.slot() + ": " + who.get(), () -> machine.digest(at));
+                () -> "digest must not throw: after slot " + at.slot() + ": " + owner.get(), () -> machine.digest(at));
     }
 
     // ---- snapshots
@@ -223,12 +225,12 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         return canonical;
     }
 
-    Snapshot capture(StateMachine<C, R> machine, Supplier<String> who) {
-        return guard(() -> "snapshot: capturing it: " + who.get(), machine::snapshot);
+    Snapshot capture(StateMachine<C, R> machine, Supplier<String> owner) {
+        return guard(() -> "snapshot: capturing it: " + owner.get(), machine::snapshot);
     }
 
-    Bytes write(Snapshot snapshot, Supplier<String> who) {
-        return guard(() -> "snapshot: writing it: " + who.get(), () -> {
+    Bytes write(Snapshot snapshot, Supplier<String> owner) {
+        return guard(() -> "snapshot: writing it: " + owner.get(), () -> {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             snapshot.writeTo(out);
             return Bytes.wrap(out.toByteArray());
@@ -236,16 +238,16 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     }
 
     /** {@return the snapshot, captured and immediately written} */
-    Bytes state(StateMachine<C, R> machine, Supplier<String> who) {
-        return write(capture(machine, who), who);
+    Bytes state(StateMachine<C, R> machine, Supplier<String> owner) {
+        return write(capture(machine, owner), owner);
     }
 
-    void restore(StateMachine<C, R> machine, long slot, Bytes snapshot, Supplier<String> who) {
-        if (machine instanceof Detached<C, R> detached) {
-            detached.install(slot, snapshot);
+    void restore(StateMachine<C, R> machine, long slot, Bytes snapshot, Supplier<String> owner) {
+        if (machine instanceof StandaloneStore<C, R> standaloneStore) {
+            standaloneStore.install(slot, snapshot);
             return;
         }
-        guard(() -> "snapshot: restoring it: " + who.get(), () -> {
+        guard(() -> "snapshot: restoring it: " + owner.get(), () -> {
             machine.restore(new ByteArrayInputStream(snapshot.toArray()));
             return true;
         });

@@ -5,11 +5,11 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.SteppedNode;
-import dev.multipaxos.runtime.Wiring;
-import dev.multipaxos.runtime.loop.Joining;
+import dev.multipaxos.runtime.group.Wiring;
+import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.storage.FileStorage;
@@ -70,7 +70,7 @@ final class IsolatedNode {
                 machine,
                 Codec.bytes(),
                 Codec.bytes(),
-                new Joining("", founding, List.of(), List.of(), swarm.zone(id)),
+                new JoinConfig("", founding, List.of(), List.of(), swarm.zone(id)),
                 0);
         try {
             SteppedNode<Bytes, Bytes> node = SteppedNode.start(settings, new Wiring() {

@@ -76,22 +76,22 @@ final class JournalMatch {
      * Resumes the match after one or more gaps, provided that each skipped record is covered by a gap or is obsolete.
      */
     private boolean resumes(int gaps, int from, int durable) {
-        int behind = gaps;
-        while (behind < found.size() && found.get(behind) instanceof Gap) {
-            behind++;
+        int afterGaps = gaps;
+        while (afterGaps < found.size() && found.get(afterGaps) instanceof Gap) {
+            afterGaps++;
         }
         for (int at = from; ; at++) {
-            if (matches(behind, at, durable)) {
+            if (matches(afterGaps, at, durable)) {
                 return true;
             }
-            if (at == appended.size() || !(isSwallowed(appended.get(at), gaps, behind) || obsolete.test(at))) {
+            if (at == appended.size() || !(isInGap(appended.get(at), gaps, afterGaps) || obsolete.test(at))) {
                 return false;
             }
         }
     }
 
-    private boolean isSwallowed(Appended record, int gaps, int behind) {
-        return found.subList(gaps, behind).stream().anyMatch(gap -> ((Gap) gap).covers(record));
+    private boolean isInGap(Appended record, int gaps, int afterGaps) {
+        return found.subList(gaps, afterGaps).stream().anyMatch(gap -> ((Gap) gap).covers(record));
     }
 
     /** {@return a description of the first difference between found and appended records} */

@@ -33,7 +33,7 @@ final class Load<C, R extends @Nullable Object> {
     private static final long SEARCH_STEPS_MAX = 100_000;
 
     private final GuardedWorkload<C, R> workload;
-    private final Precedents<C, R> precedents;
+    private final DeterminismCheck<C, R> determinismCheck;
     private final Map<Integer, Integer> lives = new HashMap<>(); // by node
     private final Map<Integer, Store> stores = new HashMap<>(); // by node, for durable state machines
     private final int paddingMax;
@@ -46,7 +46,7 @@ final class Load<C, R extends @Nullable Object> {
 
     Load(Workload<C, R> workload, int paddingMax, SplittableRandom random, LongSupplier clock) {
         this.workload = new GuardedWorkload<>(workload);
-        this.precedents = new Precedents<>(this.workload);
+        this.determinismCheck = new DeterminismCheck<>(this.workload);
         this.paddingMax = paddingMax;
         this.random = random;
         this.recorder = new Recorder<>(clock);
@@ -80,7 +80,7 @@ final class Load<C, R extends @Nullable Object> {
     }
 
     /** {@return the part of a command that the workload's codec produced} */
-    static Bytes workloads(Bytes command) {
+    static Bytes workloadPart(Bytes command) {
         int from = HEAD_BYTES + command.toByteBuffer().getInt(Long.BYTES);
         return command.slice(from, command.length() - from);
     }
@@ -101,8 +101,8 @@ final class Load<C, R extends @Nullable Object> {
     void ended(long id, @Nullable Bytes answer, @Nullable Throwable failure) {
         if (answer != null) {
             answered(id, answer);
-        } else if (failure instanceof PaxosException told) {
-            if (told.mayHaveBeenApplied()) {
+        } else if (failure instanceof PaxosException reported) {
+            if (reported.mayHaveBeenApplied()) {
                 unknown(id);
             } else {
                 notExecuted(id);
@@ -127,13 +127,13 @@ final class Load<C, R extends @Nullable Object> {
     // ---- the state machine
 
     /**
-     * {@return a state machine for these commands, for a node's next incarnation} {@code mayKeep} specifies whether it
+     * {@return a state machine for these commands, for a node's next incarnation} {@code mayHaveStore} specifies whether it
      * may have its own store.
      */
-    CheckedMachine<C, R> machine(int node, SplittableRandom checks, boolean mayKeep) {
+    CheckedMachine<C, R> machine(int node, SplittableRandom checks, boolean mayHaveStore) {
         int life = lives.merge(node, 1, Integer::sum);
-        Store store = mayKeep ? stores.computeIfAbsent(node, id -> new Store(workload.places())) : null;
-        return new CheckedMachine<>(workload, precedents, checks, node, life, store);
+        Store store = mayHaveStore ? stores.computeIfAbsent(node, id -> new Store(workload.places())) : null;
+        return new CheckedMachine<>(workload, determinismCheck, checks, node, life, store);
     }
 
     /** Releases the state machines' external resources at the end of the simulation. */
@@ -154,15 +154,15 @@ final class Load<C, R extends @Nullable Object> {
     // ---- final checks
 
     /**
-     * Checks the clients' history against the log order. If {@code blindly} is set, also searches for a linearization
+     * Checks the clients' history against the log order. If {@code withoutLog} is set, also searches for a linearization
      * without using the log.
      *
      * @throws AssertionError if the log order does not explain the history, or the search proves that no order does
      */
-    void check(boolean blindly) {
+    void check(boolean withoutLog) {
         Specification<?, C, R> specification = workload.specification();
         if (specification != null) {
-            check(specification, blindly);
+            check(specification, withoutLog);
         }
         Specification<?, Timed<C>, R> timed = workload.timedSpecification();
         if (timed != null) {
@@ -175,7 +175,7 @@ final class Load<C, R extends @Nullable Object> {
                 .map(call -> new Operation<>(
                         call.id(),
                         call.client(),
-                        precedents.moments().timed(call.id(), call.command()),
+                        determinismCheck.executionTimes().timed(call.id(), call.command()),
                         call.invokedAt(),
                         call.returnedAt(),
                         call.outcome()))
@@ -190,10 +190,10 @@ final class Load<C, R extends @Nullable Object> {
         Checks.check(violations.isEmpty(), () -> "linearizability: " + violations.get(0));
     }
 
-    private <S extends @Nullable Object> void check(Specification<S, C, R> specification, boolean blindly) {
+    private <S extends @Nullable Object> void check(Specification<S, C, R> specification, boolean withoutLog) {
         History<C, R> history = recorder.history();
         checkInOrder(specification, history);
-        if (blindly) {
+        if (withoutLog) {
             Verdict<C, R> verdict = workload.specified(
                     () -> new LinearizabilityChecker<>(specification, SEARCH_STEPS_MAX).check(history));
             Checks.check(

@@ -4,7 +4,7 @@ import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Register;
-import dev.multipaxos.runtime.loop.Joining;
+import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import java.time.Duration;
@@ -27,16 +27,16 @@ final class MemberChanges {
 
     private final Simulation simulation;
     private final Swarm swarm;
-    private final Witness witness;
+    private final InvariantChecker invariantChecker;
     private final List<MembershipChange> open = new ArrayList<>();
     private Bytes founded = Bytes.EMPTY; // the bootstrap configuration; no node joins before it is known
     private long lastId;
     private long cancelledMicros;
 
-    MemberChanges(Simulation simulation, Swarm swarm, Witness witness) {
+    MemberChanges(Simulation simulation, Swarm swarm, InvariantChecker invariantChecker) {
         this.simulation = simulation;
         this.swarm = swarm;
-        this.witness = witness;
+        this.invariantChecker = invariantChecker;
     }
 
     /**
@@ -44,7 +44,7 @@ final class MemberChanges {
      * member.
      */
     @Nullable
-    Joining joining(int id, DurableStorage storage) throws StorageException {
+    JoinConfig joinConfig(int id, DurableStorage storage) throws StorageException {
         Bytes founding = swarm.drew(Fault.NEW_MEMBERS) ? storage.foundingRecord() : null;
         boolean founds = founding != null && founding.length() == 0 && swarm.isFounder(id);
         if (founding == null || founds) {
@@ -54,7 +54,8 @@ final class MemberChanges {
         for (int node = 1; node <= swarm.nodes(); node++) {
             seeds.add(address(node));
         }
-        return new Joining(address(id), founding.length() == 0 ? founded : founding, List.of(), seeds, swarm.zone(id));
+        return new JoinConfig(
+                address(id), founding.length() == 0 ? founded : founding, List.of(), seeds, swarm.zone(id));
     }
 
     private static String address(int node) {
@@ -67,7 +68,7 @@ final class MemberChanges {
             return;
         }
         founded = node.foundingRecord();
-        Register register = witness.members();
+        Register register = invariantChecker.members();
         if (random.nextInt(3) == 0) {
             long waiting = simulation.nodes().stream()
                     .filter(other -> isNew(other, register))
@@ -126,13 +127,14 @@ final class MemberChanges {
     /** {@return whether the last change is complete and every removed node that can be notified has stopped} */
     boolean areSettled(List<SimulatedNode> back) {
         return (open.isEmpty() || simulation.now() - cancelledMicros >= FORGOTTEN_MICROS)
-                && witness.members().isSettled()
-                && back.stream().noneMatch(node -> witness.members().isRemoved(node.id()) && !isForgotten(node));
+                && invariantChecker.members().isSettled()
+                && back.stream()
+                        .noneMatch(node -> invariantChecker.members().isRemoved(node.id()) && !isForgotten(node));
     }
 
     /** {@return whether a removed node connects to no current member, so that an operator has to stop it} */
     boolean isForgotten(SimulatedNode node) {
-        Register register = witness.members();
+        Register register = invariantChecker.members();
         return node.isUp()
                 && register.isRemoved(node.id())
                 && register.members().voters().stream()

@@ -6,8 +6,8 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.LogEvents;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -22,14 +22,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one incarnation of a node. It reports each execution to the {@link Witness} and hashes all
+ * The state machine of one incarnation of a node. It reports each execution to the {@link InvariantChecker} and hashes all
  * results of the state machine and the session table.
  */
 final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
 
     private final int node;
     private final CheckedMachine<?, ?> machine;
-    private final Witness witness;
+    private final InvariantChecker invariantChecker;
     private final Observer observer;
     private final Consumer<Throwable> found;
     private final int paddingBytes; // the padding added to each snapshot
@@ -49,13 +49,13 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
             int node,
             CheckedMachine<?, ?> machine,
             int paddingBytes,
-            Witness witness,
+            InvariantChecker invariantChecker,
             Observer observer,
             Consumer<Throwable> found) {
         this.paddingBytes = paddingBytes;
         this.node = node;
         this.machine = machine;
-        this.witness = witness;
+        this.invariantChecker = invariantChecker;
         this.observer = observer;
         this.found = found;
         this.usesEvents = LogEvents.uses(machine);
@@ -75,9 +75,9 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     @Override
     public Bytes apply(Context at, Bytes command) {
         applied = true;
-        witness.sessions().runs(node, at.slot(), at.logTime().toEpochMilli());
-        witness.levels().runs(node, at.slot(), at.version());
-        witness.executed(node, Load.id(command), at.slot(), index++);
+        invariantChecker.sessions().runs(node, at.slot(), at.logTime().toEpochMilli());
+        invariantChecker.levels().runs(node, at.slot(), at.version());
+        invariantChecker.executed(node, Load.id(command), at.slot(), index++);
         return machine.apply(at, command);
     }
 
@@ -106,7 +106,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
 
     @Override
     public void sessionEnded(Context at, long session) {
-        witness.sessions().tellsOfEnd(node, slot, sessionsEnded++, session);
+        invariantChecker.sessions().checkSessionEnd(node, slot, sessionsEnded++, session);
         hash = Simulation.mix(hash, session, at.slot());
         machine.sessionEnded(at, session);
     }
@@ -122,7 +122,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
 
     /** Records the completion of a command of any kind. */
     void ended(Command command, Status status, Bytes answer) {
-        witness.sessions().ended(node, slot, ended++, command, status, answer, applied);
+        invariantChecker.sessions().ended(node, slot, ended++, command, status, answer, applied);
         if (command.kind() == Command.Kind.APPLY && status == Status.OK && !applied) {
             observer.hit(Situation.REPEAT_ANSWERED);
         }
@@ -136,9 +136,11 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
 
     /** Finishes the execution of a slot. */
     void end() {
-        witness.executed(node, slot, hash);
+        invariantChecker.executed(node, slot, hash);
         if (usesEvents) {
-            witness.sessions().toldOfEnds(node, slot, witness.levels().hadEvents(slot), sessionsEnded);
+            invariantChecker
+                    .sessions()
+                    .checkSessionEndCount(node, slot, invariantChecker.levels().hadEvents(slot), sessionsEnded);
         }
         machine.end(slot);
     }
@@ -151,7 +153,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     @Override
     public Bytes query(Context at, Bytes query) {
         try {
-            witness.read(node, Load.id(query), slot);
+            invariantChecker.read(node, Load.id(query), slot);
             observer.hit(Situation.READ_CONFIRMED);
             return machine.query(at, query);
         } catch (Throwable thrown) {
@@ -170,13 +172,13 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     long open(CheckedStore store, Consumer<DurableStateMachine.Entry> entries) {
         long opened = machine.open(store, entries);
         slot = Math.max(0, opened);
-        hash = witness.hash(slot);
+        hash = invariantChecker.hash(slot);
         return opened;
     }
 
     /** Records that the node's process has ended. */
-    void gone(boolean inGoodOrder, boolean powerLost) {
-        machine.end(inGoodOrder, powerLost);
+    void gone(boolean cleanShutdown, boolean powerLost) {
+        machine.end(cleanShutdown, powerLost);
     }
 
     /** {@return the last slot that is executed} */
@@ -212,20 +214,21 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     @Override
     public void restore(InputStream in) throws IOException {
         State state = State.read(in);
-        witness.restored(node, state.slot, state.hash);
+        invariantChecker.restored(node, state.slot, state.hash);
         machine.restore(state.slot, in);
-        becomes(state);
+        resetTo(state);
     }
 
     /** Replaces the contents of the store with a snapshot. */
     void install(CheckedStore store, List<DurableStateMachine.Entry> entries, InputStream in) throws IOException {
         State state = State.read(in);
         machine.install(store, state.slot, entries, in);
-        witness.restored(node, state.slot, state.hash); // Report it only now, because the install may be interrupted.
-        becomes(state);
+        invariantChecker.restored(
+                node, state.slot, state.hash); // Report it only now, because the install may be interrupted.
+        resetTo(state);
     }
 
-    private void becomes(State state) {
+    private void resetTo(State state) {
         slot = state.slot;
         hash = state.hash;
         restored = true;

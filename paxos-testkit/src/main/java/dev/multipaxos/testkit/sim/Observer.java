@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Observes a run from outside. It counts the {@link Situation}s reached and, if tracing is on, keeps the last {@link
- * Step}s. It does not affect the run, and leaves all checks to the {@link Witness}.
+ * Step}s. It does not affect the run, and leaves all checks to the {@link InvariantChecker}.
  */
 final class Observer {
 
@@ -366,13 +366,13 @@ final class Observer {
     }
 
     /** Records that a node stopped or crashed. */
-    void down(int node, boolean inGoodOrder, boolean messageAtGate) {
+    void down(int node, boolean cleanShutdown, boolean messageAtGate) {
         Seen was = seen[node];
         boolean wasUp = (up & 1L << node) != 0;
-        if (wasUp && !inGoodOrder && was.leads && was.inFlight > 0) {
+        if (wasUp && !cleanShutdown && was.leads && was.inFlight > 0) {
             hit(Situation.LEADER_CRASHED_WITH_OPEN_SLOTS);
         }
-        if (wasUp && !inGoodOrder && messageAtGate) {
+        if (wasUp && !cleanShutdown && messageAtGate) {
             hit(Situation.CRASHED_WITH_MESSAGE_AT_GATE);
         }
         up &= ~(1L << node);

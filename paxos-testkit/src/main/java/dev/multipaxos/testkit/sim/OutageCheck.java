@@ -13,13 +13,13 @@ final class OutageCheck {
     private static final long JUMP_MILLIS_MAX = 10_500;
 
     private final int node;
-    private final SessionRulebook sessions;
+    private final SessionModel sessions;
     private final long timeoutMillis;
     private Ballot ballot = Ballot.ZERO;
     private long campaignNanos;
     private boolean renewed; // whether the leader has renewed the sessions at this ballot
 
-    OutageCheck(int node, SessionRulebook sessions, long timeoutMillis) {
+    OutageCheck(int node, SessionModel sessions, long timeoutMillis) {
         this.node = node;
         this.sessions = sessions;
         this.timeoutMillis = timeoutMillis;

@@ -1,15 +1,15 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.HelloCodec;
-import dev.multipaxos.wire.ReadTerms.Guarantee;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -40,14 +40,14 @@ final class RemoteClient {
     private final Simulation simulation;
     private final Swarm swarm;
     private final SplittableRandom random;
-    private final Witness witness;
+    private final InvariantChecker invariantChecker;
     private final int name;
 
     private SimulatedNode server;
     private int serverLife;
     private long connection; // 0 if not connected
     private long frame; // the id of the last frame sent
-    private long heardAt;
+    private long lastResponseAt;
 
     private boolean commandServed; // whether a command has succeeded since the cluster was healed
     private boolean queryServed;
@@ -60,11 +60,12 @@ final class RemoteClient {
     private final Map<Long, List<Open>> submitted = new HashMap<>(); // by frame
     private final Map<Long, Long> queries = new HashMap<>(); // calls by frame
 
-    RemoteClient(Simulation simulation, Swarm swarm, SplittableRandom random, Witness witness, int name) {
+    RemoteClient(
+            Simulation simulation, Swarm swarm, SplittableRandom random, InvariantChecker invariantChecker, int name) {
         this.simulation = simulation;
         this.swarm = swarm;
         this.random = random;
-        this.witness = witness;
+        this.invariantChecker = invariantChecker;
         this.name = name;
         this.server = simulation.node(1 + random.nextInt(swarm.nodes()));
     }
@@ -87,11 +88,11 @@ final class RemoteClient {
         plan();
         if (connection == 0 || serverLife != server.life()) {
             connect(simulation.node(1 + random.nextInt(swarm.nodes())));
-        } else if (simulation.now() - heardAt > patienceMicros()) {
+        } else if (simulation.now() - lastResponseAt > timeoutMicros()) {
             connect(simulation.node(1 + random.nextInt(swarm.nodes())));
         } else if (session == 0) {
             // After healing, wait between requests: if there are too many sessions, each new session evicts another.
-            if (!calm || simulation.now() - openedAt > patienceMicros()) {
+            if (!calm || simulation.now() - openedAt > timeoutMicros()) {
                 openSession();
             }
         } else if (calm) {
@@ -105,7 +106,7 @@ final class RemoteClient {
         }
     }
 
-    private long patienceMicros() {
+    private long timeoutMicros() {
         return 4L * swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
     }
 
@@ -124,7 +125,7 @@ final class RemoteClient {
         long[] own = {0};
         own[0] = simulation.network().connectClient(next, HELLO, bytes -> onFrame(own[0], bytes));
         connection = own[0];
-        heardAt = simulation.now();
+        lastResponseAt = simulation.now();
         if (connection != 0 && session != 0) {
             resubmit();
         }
@@ -220,7 +221,7 @@ final class RemoteClient {
     }
 
     private void ask(Load.Call query) {
-        witness.askedToRead(query.id());
+        invariantChecker.askedToRead(query.id());
         queries.put(++frame, query.id());
         transmit(new ClientMessage.Query(
                 frame, Guarantee.valueOf(swarm.consistency(frame).name()), query.command()));
@@ -231,7 +232,7 @@ final class RemoteClient {
                 || nextSequence - open.firstKey()
                         < Math.min(OPEN_MAX, swarm.sessions().window())) {
             Load.Call call = simulation.load().command(name);
-            witness.asked(call.id(), call.command());
+            invariantChecker.asked(call.id(), call.command());
             // Occasionally skip ahead, which puts the command outside the window if any command is pending.
             nextSequence += random.nextInt(100) == 0 ? swarm.sessions().window() : 0;
             Open command = new Open(call);
@@ -246,7 +247,7 @@ final class RemoteClient {
         if (from != connection) {
             return;
         }
-        heardAt = simulation.now();
+        lastResponseAt = simulation.now();
         ClientMessage message;
         try {
             message = ClientCodec.decode(bytes);

@@ -13,7 +13,7 @@ final class Repairs {
     private final List<SimulatedNode> lost = new ArrayList<>();
     private final List<SimulatedNode> repairing = new ArrayList<>();
     private long pauseMicros;
-    private long lookMicros;
+    private long nextCheckMicros;
 
     /**
      * Restarts the nodes with corrupted disks.
@@ -25,7 +25,7 @@ final class Repairs {
     Repairs(Simulation simulation, long pauseMicros) {
         this.pauseMicros = pauseMicros;
         for (SimulatedNode node : simulation.nodes()) {
-            if (node.stranger() != null || node.isGone() || !node.hasJoined()) {
+            if (node.impostor() != null || node.isGone() || !node.hasJoined()) {
                 lost.add(node);
                 continue;
             }
@@ -34,13 +34,13 @@ final class Repairs {
                 continue;
             }
             if (!node.isLost()) {
-                startAgain(simulation, node);
+                restart(simulation, node);
             }
             (node.isLost() ? lost : repairing).add(node);
         }
     }
 
-    private static void startAgain(Simulation simulation, SimulatedNode node) {
+    private static void restart(Simulation simulation, SimulatedNode node) {
         node.disk().heal();
         if (node.isUp()) {
             simulation.crash(node, true); // the page cache may hide the corruption
@@ -57,7 +57,7 @@ final class Repairs {
         return List.copyOf(sound);
     }
 
-    /** {@return the nodes that have stopped permanently or were replaced by a {@link Stranger}} */
+    /** {@return the nodes that have stopped permanently or were replaced by a {@link Impostor}} */
     List<SimulatedNode> lost() {
         return List.copyOf(lost);
     }
@@ -65,8 +65,8 @@ final class Repairs {
     /** Periodically restarts the nodes to check their disks. Returns whether all disks are repaired. */
     boolean areDone(long nowMicros) {
         repairing.removeIf(node -> node.isUp() && !node.startedWithLoss());
-        if (nowMicros >= lookMicros) {
-            lookMicros = nowMicros + pauseMicros;
+        if (nowMicros >= nextCheckMicros) {
+            nextCheckMicros = nowMicros + pauseMicros;
             pauseMicros *= 2;
             repairing.stream().filter(SimulatedNode::isUp).forEach(node -> {
                 node.stop();

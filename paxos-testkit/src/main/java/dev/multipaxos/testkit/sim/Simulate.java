@@ -208,19 +208,19 @@ public final class Simulate implements Callable<Integer> {
     private int replay(Reproduction again) throws IOException {
         Simulation simulation = simulations.apply(again);
         // This trace omits the uneventful steps after healing.
-        Trace wild = new Trace(simulation.nodes().size(), STEPS_KEPT, step -> {});
+        Trace beforeHealing = new Trace(simulation.nodes().size(), STEPS_KEPT, step -> {});
         simulation.traced(step -> {
             if (trace) {
                 out.println(Trace.line(step));
             }
             if (!simulation.isCalm()) {
-                wild.add(step);
+                beforeHealing.add(step);
             }
         });
         out.println(again + " selected " + simulation.describe());
         try {
             Result result = simulation.run(events);
-            draw(wild, again.toString(), null);
+            draw(beforeHealing, again.toString(), null);
             out.println(result);
             return CLEAN;
         } catch (Violation e) {

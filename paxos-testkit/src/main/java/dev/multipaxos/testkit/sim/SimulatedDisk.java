@@ -49,7 +49,7 @@ final class SimulatedDisk implements Disk {
     private int readFailsIn = -1; // reads until one fails
     private int powerLostIn = -1; // operations until the power fails
     private int powerLostAfterRename = -1; // operations until the power fails, counted from the next rename
-    private int room = Integer.MAX_VALUE; // bytes by which files can still grow
+    private int freeBytes = Integer.MAX_VALUE; // bytes by which files can still grow
     private boolean failed;
     private boolean readFailed;
     private boolean powerLost;
@@ -98,13 +98,13 @@ final class SimulatedDisk implements Disk {
         readFailsIn = reads;
     }
 
-    /** Limits the growth of files to this many bytes until {@link #makeRoom} is called. */
+    /** Limits the growth of files to this many bytes until {@link #freeSpace} is called. */
     void fill(int bytes) {
-        room = bytes;
+        freeBytes = bytes;
     }
 
-    void makeRoom() {
-        room = Integer.MAX_VALUE;
+    void freeSpace() {
+        freeBytes = Integer.MAX_VALUE;
     }
 
     /** {@return whether a failure was injected since the last {@link #release}} */
@@ -118,7 +118,7 @@ final class SimulatedDisk implements Disk {
     }
 
     /** Clears the failure because it affected only a snapshot, which the node can do without. */
-    void isEndured() {
+    void clearFailure() {
         failed = false;
     }
 
@@ -149,7 +149,7 @@ final class SimulatedDisk implements Disk {
         shortWrites = null;
         losesNextWrite = null;
         showsIn = 0;
-        makeRoom();
+        freeSpace();
     }
 
     // ---- corruption ----
@@ -213,7 +213,7 @@ final class SimulatedDisk implements Disk {
     }
 
     /** Records that the storage detected corruption and the node continues to run. */
-    void isToldOf() {
+    void markDetected() {
         found = true;
     }
 
@@ -289,12 +289,12 @@ final class SimulatedDisk implements Disk {
      * Counts a write to other files on the same machine, such as a state machine's store. The power may also fail
      * during such a write.
      */
-    void isUsedBeside() {
+    void countExternalWrite() {
         step();
     }
 
     /** Records that the other files on the same machine were lost completely. */
-    void isDamagedBeside() {
+    void markExternalDataLost() {
         damaged = true;
     }
 
@@ -305,8 +305,8 @@ final class SimulatedDisk implements Disk {
         }
     }
 
-    private void giveRoom(int bytes) {
-        room += room == Integer.MAX_VALUE ? 0 : bytes;
+    private void releaseBytes(int bytes) {
+        freeBytes += freeBytes == Integer.MAX_VALUE ? 0 : bytes;
     }
 
     private void change(Consumer<Map<String, FileContent>> change) {
@@ -369,7 +369,7 @@ final class SimulatedDisk implements Disk {
     @Override
     public DiskFile openPastCache(String name) throws IOException {
         step();
-        return new SimulatedFile(content(name).platter(), false);
+        return new SimulatedFile(content(name).onDisk(), false);
     }
 
     @Override
@@ -387,7 +387,7 @@ final class SimulatedDisk implements Disk {
             moved.useAgain();
         }
         FileContent replaced = names.get(to);
-        giveRoom(replaced == null ? 0 : replaced.size());
+        releaseBytes(replaced == null ? 0 : replaced.size());
         change(map -> {
             map.remove(from);
             map.put(to, moved);
@@ -397,7 +397,7 @@ final class SimulatedDisk implements Disk {
     @Override
     public void delete(String name) throws IOException {
         step();
-        giveRoom(content(name).size());
+        releaseBytes(content(name).size());
         change(map -> map.remove(name));
     }
 
@@ -421,7 +421,7 @@ final class SimulatedDisk implements Disk {
 
     @Override
     public long usableBytes() {
-        return room == Integer.MAX_VALUE ? Long.MAX_VALUE : room;
+        return freeBytes == Integer.MAX_VALUE ? Long.MAX_VALUE : freeBytes;
     }
 
     @Override
@@ -482,7 +482,7 @@ final class SimulatedDisk implements Disk {
                 at += some;
             }
             int sizeAfter = Math.max(content.size(), (int) position + count);
-            takeRoom(sizeAfter - content.size());
+            allocateBytes(sizeAfter - content.size());
             content.write((int) position, bytes, sizeAfter, isLost(content, bytes));
             step(); // a write that never returns may have reached the disk
             mayFail("write");
@@ -493,7 +493,7 @@ final class SimulatedDisk implements Disk {
         public void truncate(long size) throws IOException {
             mustBeWritable();
             if (size < content.size()) {
-                giveRoom(content.size() - (int) size);
+                releaseBytes(content.size() - (int) size);
                 content.write((int) size, new byte[content.size() - (int) size], (int) size, false);
             }
             step();
@@ -517,12 +517,12 @@ final class SimulatedDisk implements Disk {
             }
         }
 
-        private void takeRoom(int bytes) throws IOException {
-            if (bytes > room) {
+        private void allocateBytes(int bytes) throws IOException {
+            if (bytes > freeBytes) {
                 failed = true;
                 throw new IOException("no space left on device");
             }
-            room -= room == Integer.MAX_VALUE ? 0 : bytes;
+            freeBytes -= freeBytes == Integer.MAX_VALUE ? 0 : bytes;
         }
 
         private void mustBeWritable() {

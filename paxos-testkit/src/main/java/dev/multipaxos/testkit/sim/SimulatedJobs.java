@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.SteppedNode;
+import dev.multipaxos.runtime.node.SteppedNode;
 import java.util.SplittableRandom;
 
 /**
@@ -61,7 +61,7 @@ final class SimulatedJobs {
     /** Schedules the first tick and the first scrubber round, which trigger all other jobs. */
     void begin() {
         planTick();
-        if (swarm.scrubMicros() > 0 && owner.stranger() == null) {
+        if (swarm.scrubMicros() > 0 && owner.impostor() == null) {
             planScrub(swarm.scrubMicros());
         }
     }
@@ -99,7 +99,7 @@ final class SimulatedJobs {
                 return;
             }
         }
-        if (random.nextInt(SNAPSHOT_ASKED_TICKS) == 0 && owner.stranger() == null) {
+        if (random.nextInt(SNAPSHOT_ASKED_TICKS) == 0 && owner.impostor() == null) {
             askForSnapshot();
         }
     }
@@ -161,10 +161,10 @@ final class SimulatedJobs {
 
     /** Reads the journal for a member that lags. */
     private void answer() {
-        if (!isOver() && !answering && node.hasQuestions()) {
+        if (!isOver() && !answering && node.hasCatchUpRequests()) {
             answering = true;
             after(random.nextInt(500), Event.Kind.LOG_READ, () -> {
-                if (owner.work().onDisk(() -> node.answerQuestion())) {
+                if (owner.work().onDisk(() -> node.serveCatchUpRequest())) {
                     owner.observer().hit(Situation.CATCH_UP_FROM_JOURNAL);
                     answering = false;
                     mailArrived();
@@ -186,7 +186,7 @@ final class SimulatedJobs {
             after(random.nextInt(slow ? 20_000 : 50), Event.Kind.EXECUTED, () -> {
                 executing = false;
                 long first = machine.slot() + 1;
-                if (!owner.work().besideLog(() -> node.execute(1 + random.nextInt(8)))) {
+                if (!owner.work().runNonEssential(() -> node.execute(1 + random.nextInt(8)))) {
                     return;
                 }
                 if (machine.slot() >= first) {
@@ -236,7 +236,7 @@ final class SimulatedJobs {
         if (!isOver() && !capturing && node.hasCaptured()) {
             capturing = true;
             after(random.nextInt(random.nextInt(4) == 0 ? 20_000 : 500), Event.Kind.SNAPSHOT, () -> {
-                if (owner.work().besideLog(node::writeSnapshot)) {
+                if (owner.work().runNonEssential(node::writeSnapshot)) {
                     capturing = false;
                     mailArrived();
                     writeSnapshot();
@@ -250,7 +250,7 @@ final class SimulatedJobs {
         if (!isOver() && !transferring && node.hasTransfers()) {
             transferring = true;
             after(random.nextInt(500), Event.Kind.TRANSFER, () -> {
-                if (owner.work().besideLog(node::transfer)) {
+                if (owner.work().runNonEssential(node::transfer)) {
                     transferring = false;
                     mailArrived();
                 }

@@ -3,11 +3,11 @@ package dev.multipaxos.testkit.sim;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.PeerCodec;
-import dev.multipaxos.wire.PeerFrames;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.peer.PeerFrames;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -27,8 +27,8 @@ final class SimulatedNetwork {
 
     private static final int REORDERED_DELAYS = 100;
     private static final int DUPLICATE_DELAYS = 200;
-    private static final int REDIAL_MICROS = 10_000;
-    private static final int QUESTION_MICROS = 10 * REDIAL_MICROS;
+    private static final int RECONNECT_MICROS = 10_000;
+    private static final int REQUEST_TIMEOUT_MICROS = 10 * RECONNECT_MICROS;
     // One in eight frames is decoded and checked even if the run is not traced.
     private static final int DECODED_MASK = 7;
 
@@ -120,7 +120,7 @@ final class SimulatedNetwork {
     }
 
     /** {@return the maximum time that a message is in flight when no node is clogged} */
-    long lifeMicros() {
+    long flightMicrosMax() {
         return (long) swarm.delayMicros() * (REORDERED_DELAYS + DUPLICATE_DELAYS);
     }
 
@@ -133,56 +133,57 @@ final class SimulatedNetwork {
     // ---- connections ----
 
     /** Schedules a connection attempt to a peer, and retries for as long as the connecting node runs. */
-    void dialLater(SimulatedTransport dialler, int peer) {
-        if (!dialler.wants(peer) || !dialler.beginDialling(peer)) {
+    void connectLater(SimulatedTransport connector, int peer) {
+        if (!connector.wants(peer) || !connector.beginConnecting(peer)) {
             return;
         }
-        int most = simulation.isCalm() ? swarm.delayMicros() : REDIAL_MICROS;
+        int most = simulation.isCalm() ? swarm.delayMicros() : RECONNECT_MICROS;
         simulation.at(
                 simulation.now() + 1 + random.nextInt(most),
                 Event.Kind.DIAL,
-                dialler.node(),
-                dialler.node().life(),
+                connector.node(),
+                connector.node().life(),
                 peer,
-                () -> dial(dialler, simulation.node(peer)));
+                () -> attemptConnect(connector, simulation.node(peer)));
     }
 
-    private void dial(SimulatedTransport dialler, SimulatedNode peer) {
-        SimulatedNode node = dialler.node();
-        dialler.endDialling(peer.id());
-        if (dialler.isUp() && dialler.wants(peer.id())) {
-            dialler.unlinked(peer.id());
+    private void attemptConnect(SimulatedTransport connector, SimulatedNode peer) {
+        SimulatedNode node = connector.node();
+        connector.endConnecting(peer.id());
+        if (connector.isUp() && connector.wants(peer.id())) {
+            connector.unlinked(peer.id());
             if (!peer.isUp() || peer.pausedUntil() > simulation.now() || !isOpen(node.id(), peer.id())) {
-                dialLater(dialler, peer.id());
-            } else if (isAdmitted(dialler, peer.transport())) {
-                if (simulation.strangers().haveMet(node, peer)) {
+                connectLater(connector, peer.id());
+            } else if (isAdmitted(connector, peer.transport())) {
+                if (simulation.impostorFaults().haveMet(node, peer)) {
                     return;
                 }
                 admitted[node.id()][peer.id()] = peer.life();
-                dialler.linked(peer);
+                connector.linked(peer);
                 peer.mailArrived();
                 node.mailArrived();
             } else {
-                dialLater(dialler, peer.id());
+                connectLater(connector, peer.id());
             }
         }
     }
 
-    private boolean isAdmitted(SimulatedTransport dialler, SimulatedTransport dialled) {
-        Transport.Verdict theirs = dialled.receiver()
+    private boolean isAdmitted(SimulatedTransport connector, SimulatedTransport target) {
+        Transport.Verdict theirs = target.receiver()
                 .onHello(
                         0,
-                        "node-" + dialler.node().id(),
-                        dialler.receiver().hello(dialled.node().id()));
+                        "node-" + connector.node().id(),
+                        connector.receiver().hello(target.node().id()));
         Transport.Verdict ours = theirs;
         if (theirs.refusal() == null || theirs.answer().length() > 0) {
-            Bytes answer = theirs.refusal() == null ? dialled.receiver().hello(0) : theirs.answer();
-            ours = dialler.receiver()
-                    .onHello(dialled.node().id(), "node-" + dialled.node().id(), answer);
-            dialler.node().mailArrived();
+            Bytes answer = theirs.refusal() == null ? target.receiver().hello(0) : theirs.answer();
+            ours = connector
+                    .receiver()
+                    .onHello(target.node().id(), "node-" + target.node().id(), answer);
+            connector.node().mailArrived();
         }
         if (ours.refusal() != null) {
-            note(dialler.node().id(), "is not connected: " + ours.refusal());
+            note(connector.node().id(), "is not connected: " + ours.refusal());
         }
         return ours.refusal() == null;
     }
@@ -191,16 +192,16 @@ final class SimulatedNetwork {
     void lost(SimulatedNode gone) {
         for (SimulatedNode node : simulation.nodes()) {
             if (node != gone && node.isUp()) {
-                dialLater(node.transport(), gone.id());
+                connectLater(node.transport(), gone.id());
             }
         }
     }
 
     /** Notifies a node that the connection it closed is down. */
-    void hangUp(SimulatedTransport dialler, int peer) {
-        SimulatedNode node = dialler.node();
+    void notifyDisconnected(SimulatedTransport connector, int peer) {
+        SimulatedNode node = connector.node();
         simulation.at(simulation.now() + 1, Event.Kind.DIAL, node, node.life(), peer, () -> {
-            dialler.receiver().onPeerDisconnected(peer);
+            connector.receiver().onPeerDisconnected(peer);
             node.mailArrived();
         });
     }
@@ -211,17 +212,23 @@ final class SimulatedNetwork {
     void ask(SimulatedQuestion question, Bytes hello, Bytes frame) {
         SimulatedNode asker = question.asker();
         int life = asker.life();
-        simulation.at(simulation.now() + delay(), Event.Kind.DIAL, asker, life, 0, () -> dial(question, hello, frame));
         simulation.at(
-                simulation.now() + QUESTION_MICROS,
+                simulation.now() + delay(),
                 Event.Kind.DIAL,
                 asker,
                 life,
                 0,
-                () -> question.fails("no answer came within " + QUESTION_MICROS + " µs"));
+                () -> attemptConnect(question, hello, frame));
+        simulation.at(
+                simulation.now() + REQUEST_TIMEOUT_MICROS,
+                Event.Kind.DIAL,
+                asker,
+                life,
+                0,
+                () -> question.fails("no answer came within " + REQUEST_TIMEOUT_MICROS + " µs"));
     }
 
-    private void dial(SimulatedQuestion question, Bytes hello, Bytes frame) {
+    private void attemptConnect(SimulatedQuestion question, Bytes hello, Bytes frame) {
         int from = question.asker().id();
         SimulatedNode to =
                 simulation.nodes().stream().filter(question::isFor).findFirst().orElse(null);
@@ -244,7 +251,7 @@ final class SimulatedNetwork {
         });
         sendFromClient(to, connection, frame);
         simulation.at( // Close the connection after the timeout, regardless of the requester's fate.
-                simulation.now() + QUESTION_MICROS,
+                simulation.now() + REQUEST_TIMEOUT_MICROS,
                 Event.Kind.MESSAGE,
                 to,
                 life,
@@ -342,8 +349,8 @@ final class SimulatedNetwork {
                         .arrives(
                                 flight.number, from, to, flight.message, flight.again, earlierLife, receiver.replica());
             }
-            boolean looks = simulation.isWatched() || (flight.crc & DECODED_MASK) == 0;
-            receiver.receive(from, looks ? decoded(from, to, flight.frame, flight.message) : flight.frame);
+            boolean decodes = simulation.isWatched() || (flight.crc & DECODED_MASK) == 0;
+            receiver.receive(from, decodes ? decoded(from, to, flight.frame, flight.message) : flight.frame);
         }
     }
 
@@ -363,7 +370,7 @@ final class SimulatedNetwork {
                     check(envelope);
                     Checks.check(
                             message.equals(sent), () -> "codec: " + sent + " was sent, but " + message + " arrived");
-                    Message arrives = simulation.sabotage().arrives(from, to, message);
+                    Message arrives = simulation.faultHook().arrives(from, to, message);
                     if (arrives != message) {
                         Bytes head = PeerCodec.head(envelope, arrives);
                         Bytes body = PeerCodec.body(arrives);
@@ -372,9 +379,9 @@ final class SimulatedNetwork {
                 }
 
                 @Override
-                public void onEdge(Envelope envelope, Edge edge) {
+                public void onEdge(Envelope envelope, ControlMessage controlMessage) {
                     check(envelope);
-                    note(to, from + " → " + to + "  " + edge);
+                    note(to, from + " → " + to + "  " + controlMessage);
                 }
 
                 private void check(Envelope envelope) {
@@ -402,8 +409,8 @@ final class SimulatedNetwork {
                 }
 
                 @Override
-                public void onEdge(Envelope envelope, Edge edge) {
-                    note(to, "the codec would have taken the bytes for " + edge);
+                public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+                    note(to, "the codec would have taken the bytes for " + controlMessage);
                 }
             });
         } catch (WireException e) {

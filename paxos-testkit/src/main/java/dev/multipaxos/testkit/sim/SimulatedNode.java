@@ -12,8 +12,8 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.SteppedNode;
 import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.FileStorage;
@@ -36,7 +36,7 @@ final class SimulatedNode {
     private final Simulation simulation;
     private final Swarm swarm;
     private final SplittableRandom random;
-    private final Witness witness;
+    private final InvariantChecker invariantChecker;
     private final int id;
     private final SimulatedClock clock;
     private final DurableFacts facts;
@@ -50,31 +50,32 @@ final class SimulatedNode {
     private int upgrades;
     private long pausedUntil;
     // Events that a pause has deferred run no earlier than this, even if the pause is shortened.
-    private long stillUntil;
+    private long latestPauseEnd;
     private @Nullable SteppedNode<Bytes, Bytes> running; // null while the node is down
     private @Nullable FileStorage opened;
     private @Nullable SimulatedTransport transport;
     private @Nullable ObservedMachine machine;
     private @Nullable SimulatedListener listener;
-    private final Leading leading = new Leading(); // across all incarnations
+    private final LeaderInvariants leaderInvariants = new LeaderInvariants(); // across all incarnations
 
     private @Nullable SimulatedJobs jobs; // the jobs of this incarnation
     private boolean hasReasonToLead; // as of the end of the last turn
     private boolean confirmed; // whether its storage was seen to be confirmed in any incarnation
     private boolean lost; // stopped permanently because its disk is corrupted
     private boolean startedWithLoss;
-    private @Nullable Stranger stranger; // null unless an impostor has replaced the node
+    private @Nullable Impostor stranger; // null unless an impostor has replaced the node
     private boolean hasTwin;
     private int installs; // peer snapshots installed, across all incarnations
     private boolean gone; // whether the node has left permanently
     private boolean joined; // whether the node has joined; true for an initial member
     private Observer observer;
 
-    SimulatedNode(Simulation simulation, Swarm swarm, SplittableRandom random, Witness witness, int id) {
+    SimulatedNode(
+            Simulation simulation, Swarm swarm, SplittableRandom random, InvariantChecker invariantChecker, int id) {
         this.simulation = simulation;
         this.swarm = swarm;
         this.random = random;
-        this.witness = witness;
+        this.invariantChecker = invariantChecker;
         this.id = id;
         this.clock = new SimulatedClock(simulation, id, swarm.clockRate(random));
         this.joined = swarm.isFounder(id);
@@ -153,7 +154,7 @@ final class SimulatedNode {
     }
 
     Ballot ledBallot() {
-        return leading.ballot();
+        return leaderInvariants.ballot();
     }
 
     long pausedUntil() {
@@ -161,8 +162,8 @@ final class SimulatedNode {
     }
 
     /** {@return the latest time until which any part of the node may have been paused} */
-    long stillUntil() {
-        return stillUntil;
+    long latestPauseEnd() {
+        return latestPauseEnd;
     }
 
     void pauseUntil(long time) {
@@ -170,7 +171,7 @@ final class SimulatedNode {
             note(Step.Kind.PAUSE, () -> "stands still until " + time + " µs");
         }
         pausedUntil = time;
-        stillUntil = Math.max(stillUntil, time);
+        latestPauseEnd = Math.max(latestPauseEnd, time);
     }
 
     /** {@return the node's observer} An impostor has a separate one whose results are ignored. */
@@ -213,11 +214,11 @@ final class SimulatedNode {
     }
 
     void note(Step.Kind kind, Supplier<String> what) {
-        Stranger who = stranger;
-        if (who == null) {
+        Impostor impostor = stranger;
+        if (impostor == null) {
             observer.at(id, kind, what);
         } else {
-            simulation.observer().at(id, Step.Kind.NOTE, () -> who + ": " + what.get());
+            simulation.observer().at(id, Step.Kind.NOTE, () -> impostor + ": " + what.get());
         }
     }
 
@@ -264,7 +265,7 @@ final class SimulatedNode {
         }
         life++;
         if (stranger == null) {
-            simulation.sabotage().starts(id, disk);
+            simulation.faultHook().starts(id, disk);
         }
         upgrade();
         Executor background = task -> simulation.at(
@@ -274,20 +275,20 @@ final class SimulatedNode {
                 life,
                 0,
                 () -> work.onDisk(task::run));
-        FileStorage files = FileStorage.on(simulation.sabotage().disk(id, disk), background, random::nextLong)
+        FileStorage files = FileStorage.on(simulation.faultHook().disk(id, disk), background, random::nextLong)
                 .withSegmentBytes(swarm.segmentBytes());
         opened = files;
         SimulatedScrubber scrubber = new SimulatedScrubber(this, files);
         DurableStorage storage = stranger != null
                 ? files
                 : simulation
-                        .sabotage()
+                        .faultHook()
                         .storage(
                                 id,
-                                new WitnessedStorage(
+                                new ObservedStorage(
                                         files,
                                         facts,
-                                        witness,
+                                        invariantChecker,
                                         scrubber::finds,
                                         () -> disk.isDamaged() || disk.hasFailedToRead(),
                                         swarm.forcesOnLoop()));
@@ -295,14 +296,14 @@ final class SimulatedNode {
                 id,
                 simulation.load().machine(id, random.split(), stranger == null && !swarm.isWitness(id)),
                 swarm.snapshotPaddingBytes(),
-                witness,
+                invariantChecker,
                 observer,
                 simulation::found);
         SimulatedTransport connections = new SimulatedTransport(simulation.network(), this);
         transport = connections;
         machine = restarted;
-        SimulatedListener hears = new SimulatedListener(this, observer);
-        listener = hears;
+        SimulatedListener newListener = new SimulatedListener(this, observer);
+        listener = newListener;
         try {
             running = SteppedNode.start(
                     new NodeSettings<>(
@@ -318,18 +319,19 @@ final class SimulatedNode {
                             version,
                             alwaysForcesOnLoop(),
                             false,
-                            hears,
+                            newListener,
                             swarm.isWitness(id)
                                     ? new SimulatedWitness(restarted)
                                     : SimulatedStore.of(restarted, facts, disk),
                             commands(),
                             Codec.bytes(),
                             stranger == null || !swarm.isFounder(id)
-                                    ? simulation.changes().joining(id, storage)
+                                    ? simulation.changes().joinConfig(id, storage)
                                     : null,
                             priority()),
-                    new SimulatedWiring(this, swarm, simulation.sabotage(), witness, facts, restarted, observer));
-        } catch (StorageException | SimulatedDisk.PowerLost | LifeEnded e) {
+                    new SimulatedWiring(
+                            this, swarm, simulation.faultHook(), invariantChecker, facts, restarted, observer));
+        } catch (StorageException | SimulatedDisk.PowerLost | SimulatedPowerLoss e) {
             work.fails(e, Situation.FAILED_AT_START, "recovery: node " + id + " does not start");
             return;
         } catch (StorageRefused e) { // the storage recorded the refusal in the previous incarnation
@@ -338,15 +340,15 @@ final class SimulatedNode {
         } catch (IOException e) {
             throw new IllegalStateException("the simulated transport failed to start", e);
         }
-        observer.started(id, facts.lost(), facts.keptUnforced());
+        observer.started(id, facts.lost(), facts.keptUnsynced());
         note(
                 Step.Kind.START,
                 () -> "starts, promised " + replica().promised() + ", executed "
                         + machine().slot());
         lost = false;
-        startedWithLoss = facts.wasToldOfDamage() || replica().isRebuilding();
+        startedWithLoss = facts.wasCorruptionReported() || replica().isRebuilding();
         if (stranger == null) {
-            facts.mustBeFound(this, observer);
+            facts.checkRecovered(this, observer);
         }
         SimulatedJobs begun = new SimulatedJobs(simulation, swarm, random, this, node(), restarted, facts, scrubber);
         jobs = begun;
@@ -360,7 +362,7 @@ final class SimulatedNode {
             observer.struck(Fault.UPGRADES);
         }
         if (stranger == null) {
-            witness.levels().starts(id, swarm.levels(version, upgrades));
+            invariantChecker.levels().starts(id, swarm.levels(version, upgrades));
         }
     }
 
@@ -483,13 +485,13 @@ final class SimulatedNode {
             check(
                     hadReason || hasReasonToLead || listener == null || !listener.isFull(),
                     () -> "full disks: " + this + " leads, although it accepts no values");
-            if (leading.notice(this, replica.ballot())) {
+            if (leaderInvariants.notice(this, replica.ballot())) {
                 simulation.elected();
             }
         }
         simulation.nodes().forEach(other -> {
-            Leading.mustNotLeadBesides(this, other);
-            Leading.mustNotLeadBesides(other, this);
+            LeaderInvariants.mustNotLeadBesides(this, other);
+            LeaderInvariants.mustNotLeadBesides(other, this);
         });
         observer.turned(id, replica, node.bootCount() == 1);
     }
@@ -551,7 +553,7 @@ final class SimulatedNode {
         simulation.crash(this, true);
         store.lose();
         facts.snapshots().isStored(0);
-        disk.isDamagedBeside();
+        disk.markExternalDataLost();
         simulation.restartLater(this);
         return true;
     }
@@ -561,26 +563,26 @@ final class SimulatedNode {
     /** {@return a second process with this node's id} The caller sets its disk with {@link #becomes}. */
     SimulatedNode twin(SplittableRandom itsRandom) {
         hasTwin = true;
-        SimulatedNode twin = new SimulatedNode(simulation, swarm, itsRandom, witness, id);
+        SimulatedNode twin = new SimulatedNode(simulation, swarm, itsRandom, invariantChecker, id);
         twin.version = version;
         twin.upgrades = upgrades;
         return twin;
     }
 
     /** Turns the node into an impostor with the given disk, from its next start on. */
-    void becomes(Stranger another, SimulatedDisk content) {
+    void becomes(Impostor another, SimulatedDisk content) {
         stranger = another;
         disk.become(content);
         observer = new Observer(swarm.nodes());
     }
 
     @Nullable
-    Stranger stranger() {
+    Impostor impostor() {
         return stranger;
     }
 
     /** {@return whether the node counts against the number of nodes that may be missing} */
-    boolean isSpoiled() {
+    boolean countsAsFaulty() {
         return disk.isDamaged() || work.awaitsDamage() || stranger != null || hasTwin;
     }
 
@@ -615,7 +617,7 @@ final class SimulatedNode {
     void isRefused(StorageRefused e) {
         check(
                 e.reason() == StorageRefused.Reason.REMOVED
-                        ? witness.members().isRemoved(id)
+                        ? invariantChecker.members().isRemoved(id)
                         : stranger != null && stranger.reason() == e.reason(),
                 () -> "identity: node " + id + (stranger == null ? ", on its own disk," : ", " + stranger + ",")
                         + " stops: " + e.getMessage());
@@ -642,7 +644,7 @@ final class SimulatedNode {
     }
 
     /** {@return whether the node is running and has executed every slot that any node has executed} */
-    boolean holdsEverything() {
-        return isUp() && machine().slot() == witness.executed();
+    boolean isCaughtUp() {
+        return isUp() && machine().slot() == invariantChecker.executed();
     }
 }

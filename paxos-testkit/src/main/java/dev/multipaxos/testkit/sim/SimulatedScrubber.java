@@ -44,7 +44,7 @@ final class SimulatedScrubber {
         node.note(Step.Kind.NOTE, () -> "finds damage: " + where);
         found = true;
         if (disk.isDamaged()) {
-            disk.isToldOf();
+            disk.markDetected();
             node.observer().hit(Situation.SCRUB_FOUND_DAMAGE);
         }
     }

@@ -30,10 +30,10 @@ record SimulatedStore(ObservedMachine machine, CheckedStore store, DurableFacts 
     /** Marks a point at which the power may fail. */
     private void pass() {
         try {
-            disk.isUsedBeside();
+            disk.countExternalWrite();
         } catch (SimulatedDisk.PowerLost e) {
-            store.stopAtOnce();
-            throw new LifeEnded();
+            store.losePower();
+            throw new SimulatedPowerLoss();
         }
     }
 

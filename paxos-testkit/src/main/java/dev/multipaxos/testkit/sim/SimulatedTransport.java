@@ -3,11 +3,11 @@ package dev.multipaxos.testkit.sim;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.Edge;
-import dev.multipaxos.wire.Envelope;
-import dev.multipaxos.wire.PeerCodec;
-import dev.multipaxos.wire.PeerFrames;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.peer.PeerFrames;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -28,15 +28,16 @@ final class SimulatedTransport implements Transport {
     private record Unflushed(int peer, Runnable sending) {}
 
     private final Set<Integer> wanted = new TreeSet<>(); // the peers that are to be connected
-    private final Set<Integer> dialling = new TreeSet<>();
+    private final Set<Integer> connecting = new TreeSet<>();
     private final Set<Integer> links = new TreeSet<>(); // the peers that are connected
     private final Map<Long, Consumer<Bytes>> clients = new HashMap<>(); // by connection
-    private final Map<Integer, Edge.SnapshotChunk> parts = new HashMap<>(); // the last snapshot chunk sent, by receiver
+    private final Map<Integer, ControlMessage.SnapshotChunk> parts =
+            new HashMap<>(); // the last snapshot chunk sent, by receiver
     private final List<Unflushed> unflushed = new ArrayList<>();
     private final Set<SimulatedQuestion> questions = new LinkedHashSet<>(); // the pending requests
     private @Nullable Receiver receiver;
     private boolean closed;
-    private @Nullable Message saying; // the content of the next frame, if it is a protocol message
+    private @Nullable Message nextMessage; // the content of the next frame, if it is a protocol message
 
     SimulatedTransport(SimulatedNetwork network, SimulatedNode node) {
         this.network = network;
@@ -70,7 +71,7 @@ final class SimulatedTransport implements Transport {
     @Override
     public void connect(int peer, String address) {
         wanted.add(peer);
-        network.dialLater(this, peer);
+        network.connectLater(this, peer);
     }
 
     @Override
@@ -78,7 +79,7 @@ final class SimulatedTransport implements Transport {
         wanted.remove(peer);
         unflushed.removeIf(frame -> frame.peer == peer);
         if (links.remove(peer)) {
-            network.hangUp(this, peer);
+            network.notifyDisconnected(this, peer);
         }
     }
 
@@ -104,12 +105,12 @@ final class SimulatedTransport implements Transport {
     // ---- links to peers
 
     /** Starts a connection attempt. Returns false if one to this peer is already in progress. */
-    boolean beginDialling(int peer) {
-        return dialling.add(peer);
+    boolean beginConnecting(int peer) {
+        return connecting.add(peer);
     }
 
-    void endDialling(int peer) {
-        dialling.remove(peer);
+    void endConnecting(int peer) {
+        connecting.remove(peer);
     }
 
     void linked(SimulatedNode peer) {
@@ -125,17 +126,17 @@ final class SimulatedTransport implements Transport {
     }
 
     /** Sets the protocol message that the next frame carries. */
-    void saying(Message message) {
-        saying = message;
+    void nextMessage(Message message) {
+        nextMessage = message;
     }
 
     @Override
     public boolean send(int peer, Bytes head, Bytes body) {
-        Message message = saying;
-        saying = null;
+        Message message = nextMessage;
+        nextMessage = null;
         if (message == null && node.simulation().foreignState().isJoiner(peer)) {
             Checks.check(
-                    !(edge(frame(head, body)) instanceof Edge.SnapshotRequest),
+                    !(controlMessage(frame(head, body)) instanceof ControlMessage.SnapshotRequest),
                     () -> "foreign state: " + node + " fetches the snapshot of a node that is not a member");
         }
         if (!links.contains(peer)) {
@@ -159,8 +160,8 @@ final class SimulatedTransport implements Transport {
     }
 
     private void noticeRepeat(int peer, Bytes frame) {
-        if (edge(frame) instanceof Edge.SnapshotChunk part) {
-            Edge.SnapshotChunk before = parts.put(peer, part);
+        if (controlMessage(frame) instanceof ControlMessage.SnapshotChunk part) {
+            ControlMessage.SnapshotChunk before = parts.put(peer, part);
             if (before != null && before.id().equals(part.id()) && part.offset() <= before.offset()) {
                 node.observer().hit(Situation.TRANSFER_RESUMED);
             }
@@ -168,16 +169,16 @@ final class SimulatedTransport implements Transport {
     }
 
     /** {@return the content of a frame; null if it is a message of the protocol} */
-    private static @Nullable Edge edge(Bytes frame) {
-        List<Edge> found = new ArrayList<>();
+    private static @Nullable ControlMessage controlMessage(Bytes frame) {
+        List<ControlMessage> found = new ArrayList<>();
         try {
             PeerCodec.decode(frame, new PeerFrames() {
                 @Override
                 public void onMessage(Envelope envelope, Message message) {}
 
                 @Override
-                public void onEdge(Envelope envelope, Edge edge) {
-                    found.add(edge);
+                public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+                    found.add(controlMessage);
                 }
             });
         } catch (WireException e) {

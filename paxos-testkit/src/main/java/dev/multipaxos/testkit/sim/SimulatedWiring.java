@@ -6,8 +6,8 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.Wiring;
 import dev.multipaxos.runtime.execution.SlotExecution;
+import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;
@@ -29,8 +29,8 @@ final class SimulatedWiring implements Wiring {
 
     private final SimulatedNode node;
     private final Swarm swarm;
-    private final Sabotage sabotage;
-    private final Witness witness;
+    private final FaultHook faultHook;
+    private final InvariantChecker invariantChecker;
     private final DurableFacts facts;
     private final ObservedMachine machine;
     private final Observer observer;
@@ -44,20 +44,20 @@ final class SimulatedWiring implements Wiring {
     SimulatedWiring(
             SimulatedNode node,
             Swarm swarm,
-            Sabotage sabotage,
-            Witness witness,
+            FaultHook faultHook,
+            InvariantChecker invariantChecker,
             DurableFacts facts,
             ObservedMachine machine,
             Observer observer) {
         this.node = node;
         this.swarm = swarm;
-        this.sabotage = sabotage;
-        this.witness = witness;
+        this.faultHook = faultHook;
+        this.invariantChecker = invariantChecker;
         this.facts = facts;
         this.machine = machine;
         this.observer = observer;
-        this.outages =
-                new OutageCheck(node.id(), witness.sessions(), swarm.sessions().timeoutMillis());
+        this.outages = new OutageCheck(
+                node.id(), invariantChecker.sessions(), swarm.sessions().timeoutMillis());
         this.logNanos = node.clock().nanoTime();
         this.logMillis = node.clock().currentTimeMillis();
     }
@@ -76,7 +76,7 @@ final class SimulatedWiring implements Wiring {
         return new TimeSource() {
             @Override
             public long nanoTime() {
-                return node.clock().nanoTime() * swarm.theme().transferHaste();
+                return node.clock().nanoTime() * swarm.theme().transferSpeedUp();
             }
 
             @Override
@@ -103,15 +103,15 @@ final class SimulatedWiring implements Wiring {
 
     @Override
     public Configuration configuration(Configuration founded) {
-        return sabotage.configuration(node.id(), founded);
+        return faultHook.configuration(node.id(), founded);
     }
 
     @Override
     public Driver.Journal journal(Driver.Journal journal, LongConsumer durable) {
-        if (node.stranger() != null) {
+        if (node.impostor() != null) {
             return journal; // An impostor's records are not checked, because no peer trusts it.
         }
-        return sabotage.journal(
+        return faultHook.journal(
                 node.id(),
                 new Driver.Journal() {
                     @Override
@@ -120,7 +120,7 @@ final class SimulatedWiring implements Wiring {
                         if (record instanceof Record.Accepted vote) {
                             node.work().votes();
                             if (vote.slot() <= chosenUpTo) {
-                                witness.votesForChoice(node.id(), vote);
+                                invariantChecker.votesForChoice(node.id(), vote);
                             }
                         }
                         journal.append(record, promised);
@@ -144,13 +144,13 @@ final class SimulatedWiring implements Wiring {
             public void send(int to, Message message) {
                 if (message instanceof Message.Accept accept && accept.value() instanceof Value.Batch batch) {
                     checkStamp(accept, batch);
-                } else if (message instanceof Message.Prepare prepare && node.stranger() == null) {
+                } else if (message instanceof Message.Prepare prepare && node.impostor() == null) {
                     outages.onPrepare(prepare, node.clock().nanoTime());
                 }
-                if (node.stranger() == null) {
-                    witness.said(facts, message);
+                if (node.impostor() == null) {
+                    invariantChecker.checkSent(facts, message);
                 }
-                node.transport().saying(message);
+                node.transport().nextMessage(message);
                 network.send(to, message);
             }
 
@@ -167,11 +167,13 @@ final class SimulatedWiring implements Wiring {
      * renewed before. The batch that renews the sessions may have any timestamp.
      */
     private void checkStamp(Message.Accept accept, Value.Batch batch) {
-        if (witness.isProposed(accept.slot(), batch)) {
+        if (invariantChecker.isProposed(accept.slot(), batch)) {
             return;
         }
         if (machine.slot() > 0) {
-            isLogTime(witness.sessions().logTimeMillis(machine.slot())); // The log time may have come from a snapshot.
+            observeLogTime(invariantChecker
+                    .sessions()
+                    .logTimeMillis(machine.slot())); // The log time may have come from a snapshot.
         }
         long ahead = batch.stampMillis() - logTime();
         boolean renews = keepsAlive(batch);
@@ -181,7 +183,7 @@ final class SimulatedWiring implements Wiring {
                 () -> "stamps: node " + node.id() + " timestamps a batch " + ahead
                         + " ms ahead of the log time, more than a wall clock may jump: " + accept);
         renewed = renews || (renewed && ahead <= STAMP_AHEAD_MILLIS);
-        isLogTime(batch.stampMillis());
+        observeLogTime(batch.stampMillis());
     }
 
     private static boolean keepsAlive(Value.Batch batch) {
@@ -198,7 +200,7 @@ final class SimulatedWiring implements Wiring {
         return logMillis + passed + passed / STAMP_SLEW;
     }
 
-    private void isLogTime(long millis) {
+    private void observeLogTime(long millis) {
         if (millis > logTime()) {
             logMillis = millis;
             logNanos = node.clock().nanoTime();
@@ -207,14 +209,15 @@ final class SimulatedWiring implements Wiring {
 
     @Override
     public Driver.Application application(Driver.Application application) {
-        if (node.stranger() != null) {
+        if (node.impostor() != null) {
             return application;
         }
         return new Driver.Application() {
             @Override
             public void execute(long slot, Value value) {
-                witness.counted(node.id(), slot, node.isUp() ? node.replica().ballot() : Ballot.ZERO);
-                witness.chosen(node.id(), slot, value);
+                invariantChecker.counted(
+                        node.id(), slot, node.isUp() ? node.replica().ballot() : Ballot.ZERO);
+                invariantChecker.chosen(node.id(), slot, value);
                 chosenUpTo = Math.max(chosenUpTo, slot);
                 application.execute(slot, value);
             }
@@ -223,7 +226,7 @@ final class SimulatedWiring implements Wiring {
             public void readReady(long token, long slot) {
                 // Other nodes query the members directly, so they have no read round to check.
                 if (node.replica().isLeader()) {
-                    witness.confirmed(node.id(), node.replica().ballot(), slot);
+                    invariantChecker.confirmed(node.id(), node.replica().ballot(), slot);
                 }
                 application.readReady(token, slot);
             }
@@ -242,15 +245,15 @@ final class SimulatedWiring implements Wiring {
 
     @Override
     public SlotExecution execution(SlotExecution execution) {
-        return (slot, value, outcomes) -> {
-            witness.chosen(node.id(), slot, value);
+        return (slot, value, resultSink) -> {
+            invariantChecker.chosen(node.id(), slot, value);
             if (value instanceof Value.Batch batch) {
-                isLogTime(batch.stampMillis());
+                observeLogTime(batch.stampMillis());
             }
             machine.begin(slot);
             execution.execute(slot, value, (command, status, answer) -> {
                 machine.ended(command.command(), status, answer);
-                outcomes.ended(command, status, answer);
+                resultSink.ended(command, status, answer);
             });
             machine.end();
         };

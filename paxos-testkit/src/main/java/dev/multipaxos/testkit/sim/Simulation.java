@@ -38,14 +38,14 @@ public final class Simulation {
     private final SimulationConfig config;
     private final SplittableRandom random;
     private final SplittableRandom restarts;
-    private final Sabotage sabotage;
+    private final FaultHook faultHook;
     private final Swarm swarm;
     private final Load<?, ?> load;
-    private final Witness witness;
+    private final InvariantChecker invariantChecker;
     private final SimulatedNetwork network;
     private final List<SimulatedNode> nodes = new ArrayList<>();
     private final MemberChanges changes;
-    private final Strangers strangers;
+    private final ImpostorFaults impostorFaults;
     private final ForeignStateFaults foreignState;
     private final Chaos chaos;
     private final Clients clients;
@@ -79,32 +79,32 @@ public final class Simulation {
      * @param workload the state machine to replicate and its commands
      */
     public Simulation(long seed, SimulationConfig config, Workload<?, ?> workload) {
-        this(seed, config, workload, Sabotage.NONE);
+        this(seed, config, workload, FaultHook.NONE);
     }
 
-    Simulation(long seed, SimulationConfig config, Sabotage sabotage) {
-        this(seed, config, new Registers(), sabotage);
+    Simulation(long seed, SimulationConfig config, FaultHook faultHook) {
+        this(seed, config, new Registers(), faultHook);
     }
 
-    private Simulation(long seed, SimulationConfig config, Workload<?, ?> workload, Sabotage sabotage) {
+    private Simulation(long seed, SimulationConfig config, Workload<?, ?> workload, FaultHook faultHook) {
         this.seed = seed;
         this.config = config;
         this.random = new SplittableRandom(seed);
-        this.sabotage = sabotage;
+        this.faultHook = faultHook;
         this.swarm = Swarm.draw(random, config, seed, workload.commandBytesMax());
         this.observer = new Observer(swarm.nodes());
         this.load = new Load<>(workload, swarm.paddingBytesMax(), random.split(), this::now);
-        this.witness = new Witness(
+        this.invariantChecker = new InvariantChecker(
                 swarm.configuration(), swarm.parameters().alpha(), swarm.nodes(), swarm.sessions(), load, observer);
         this.network = new SimulatedNetwork(this, swarm, random.split());
         for (int id = 1; id <= swarm.nodes(); id++) {
-            nodes.add(new SimulatedNode(this, swarm, random.split(), witness, id));
+            nodes.add(new SimulatedNode(this, swarm, random.split(), invariantChecker, id));
         }
-        this.changes = new MemberChanges(this, swarm, witness);
-        this.strangers = new Strangers(this, swarm, witness);
+        this.changes = new MemberChanges(this, swarm, invariantChecker);
+        this.impostorFaults = new ImpostorFaults(this, swarm, invariantChecker);
         this.foreignState = new ForeignStateFaults(this, swarm);
         this.chaos = new Chaos(this, swarm, config, random.split(), network);
-        this.clients = new Clients(this, swarm, random.split(), witness, config.commandsMax());
+        this.clients = new Clients(this, swarm, random.split(), invariantChecker, config.commandsMax());
         this.restarts = random.split();
     }
 
@@ -154,7 +154,14 @@ public final class Simulation {
             load.end();
         }
         return new Result(
-                seed, events, traceHash, witness.executed(), elections, crashes, now / 1_000, observer.coverage());
+                seed,
+                events,
+                traceHash,
+                invariantChecker.executed(),
+                elections,
+                crashes,
+                now / 1_000,
+                observer.coverage());
     }
 
     private Violation violation(Throwable caught, long maxEvents) {
@@ -241,11 +248,11 @@ public final class Simulation {
 
     /** {@return whether every message must be decoded, for the trace or for a test that modifies messages} */
     boolean isWatched() {
-        return observer.trace() != null || sabotage != Sabotage.NONE;
+        return observer.trace() != null || faultHook != FaultHook.NONE;
     }
 
-    Sabotage sabotage() {
-        return sabotage;
+    FaultHook faultHook() {
+        return faultHook;
     }
 
     Clients clients() {
@@ -260,8 +267,8 @@ public final class Simulation {
         return changes;
     }
 
-    Strangers strangers() {
-        return strangers;
+    ImpostorFaults impostorFaults() {
+        return impostorFaults;
     }
 
     ForeignStateFaults foreignState() {
@@ -291,7 +298,7 @@ public final class Simulation {
     }
 
     /** Stops a node permanently. */
-    private void stopForGood(SimulatedNode node) {
+    private void stopPermanently(SimulatedNode node) {
         if (node.isUp()) {
             crash(node, true);
         }
@@ -312,115 +319,115 @@ public final class Simulation {
         network.heal();
         long electionMicros = (long) swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
         Repairs repairs = new Repairs(this, 20 * electionMicros);
-        List<SimulatedNode> away = new ArrayList<>(repairs.lost()); // Lost nodes would have to be replaced.
+        List<SimulatedNode> offline = new ArrayList<>(repairs.lost()); // Lost nodes would have to be replaced.
         List<SimulatedNode> sound = new ArrayList<>(repairs.sound());
         boolean sameMembers = !swarm.drew(Fault.NEW_MEMBERS);
         int more = sameMembers ? random.nextInt(1 + sound.size() - swarm.needed()) : 0;
         boolean founded = nodes.stream().allMatch(SimulatedNode::isConfirmed); // bootstrap may need all nodes
         while (founded && more-- > 0) {
-            away.add(sound.remove(random.nextInt(sound.size())));
+            offline.add(sound.remove(random.nextInt(sound.size())));
         }
-        List<SimulatedNode> back = new ArrayList<>(nodes);
-        back.removeAll(away);
-        for (SimulatedNode gone : away) {
-            if (gone.stranger() != null) {
+        List<SimulatedNode> healed = new ArrayList<>(nodes);
+        healed.removeAll(offline);
+        for (SimulatedNode gone : offline) {
+            if (gone.impostor() != null) {
                 continue;
             }
-            stopForGood(gone);
+            stopPermanently(gone);
         }
-        back.forEach(SimulatedNode::awake);
+        healed.forEach(SimulatedNode::awake);
         changes.cancel();
-        strangers.comeAgain(back);
-        observer.world(() -> "healed: " + back);
+        impostorFaults.restartImpostors(healed);
+        observer.world(() -> "healed: " + healed);
         long slots =
                 // Slots to catch up on, plus pending calls, each of which may need its own slot.
-                witness.executed() + clients.open().size() + 1;
+                invariantChecker.executed() + clients.open().size() + 1;
         long bound = 200 * electionMicros + 20L * Swarm.TICK_MICROS * slots + swarm.transferMicros();
-        await(bound, "identity: every impostor is rejected and stops", back, strangers::areGone);
+        await(bound, "identity: every impostor is rejected and stops", healed, impostorFaults::areGone);
         await(
                 bound + MemberChanges.FORGOTTEN_MICROS,
                 "membership: a change is settled, and removed nodes stop",
-                back,
+                healed,
                 () -> {
-                    back.removeIf(SimulatedNode::isGone);
-                    return changes.areSettled(back);
+                    healed.removeIf(SimulatedNode::isGone);
+                    return changes.areSettled(healed);
                 });
         nodes.stream().filter(changes::isForgotten).forEach(gone -> {
-            back.remove(gone);
-            stopForGood(gone);
+            healed.remove(gone);
+            stopPermanently(gone);
         });
         long[] askAgainAt = {now}; // a call may fail because its session has expired, so retry
-        List<SimulatedNode> owing = new ArrayList<>(back);
-        List<SimulatedNode> reading = new ArrayList<>(back);
+        List<SimulatedNode> proposing = new ArrayList<>(healed);
+        List<SimulatedNode> reading = new ArrayList<>(healed);
         await(
                 bound,
                 "liveness: a healed cluster executes a command from every member on all nodes, and serves a"
                         + " read at every member",
-                back,
+                healed,
                 () -> {
                     if (now >= askAgainAt[0]) {
                         askAgainAt[0] = now + 20 * electionMicros;
                         Duration deadline = Duration.ofNanos(20_000 * electionMicros);
-                        List.copyOf(owing).forEach(node -> clients.propose(node, deadline, () -> owing.remove(node)));
+                        List.copyOf(proposing)
+                                .forEach(node -> clients.propose(node, deadline, () -> proposing.remove(node)));
                         List.copyOf(reading).forEach(node -> clients.read(node, deadline, () -> reading.remove(node)));
                     }
-                    return owing.isEmpty()
+                    return proposing.isEmpty()
                             && reading.isEmpty()
-                            && back.stream().allMatch(SimulatedNode::holdsEverything);
+                            && healed.stream().allMatch(SimulatedNode::isCaughtUp);
                 });
-        await(bound, "liveness: a healed cluster responds to every remote client", back, clients::areServed);
+        await(bound, "liveness: a healed cluster responds to every remote client", healed, clients::areServed);
         await(
                 bound + REPAIR_MICROS,
                 "repair: data lost on a corrupted disk is recovered from the peers, and the disk is intact" + " again",
-                back,
+                healed,
                 () -> repairs.areDone(now));
-        long settled = now + network.lifeMicros() + 10 * electionMicros; // old campaigns may still arrive
+        long settled = now + network.flightMicrosMax() + 10 * electionMicros; // old campaigns may still arrive
         await(
                 bound,
                 "liveness: a healed cluster has one leader, with the highest priority among the eligible" + " nodes",
-                back,
-                () -> now > settled && isWanted(leader(back), back));
+                healed,
+                () -> now > settled && isWanted(leader(healed), healed));
         await(
                 bound,
                 "liveness: every call at a member completes by its deadline",
-                back,
+                healed,
                 () -> clients.open().isEmpty());
-        mustStay(back, 20 * electionMicros);
+        checkStableLeader(healed, 20 * electionMicros);
         await(
                 bound,
                 "liveness: every node executes all chosen slots",
-                back,
-                () -> back.stream()
-                        .allMatch(SimulatedNode::holdsEverything)); // session keep-alives continually add slots
-        mustBeEqual(back);
-        if (Leftovers.canLook()) {
+                healed,
+                () -> healed.stream().allMatch(SimulatedNode::isCaughtUp)); // session keep-alives continually add slots
+        checkEqualStates(healed);
+        if (LeakCheck.canScan()) {
             clients.disconnect();
-            mustBeEmpty(back);
+            checkNoLeaks(healed);
         }
     }
 
-    private void await(long bound, String what, List<SimulatedNode> back, BooleanSupplier reached) {
+    private void await(long bound, String what, List<SimulatedNode> healed, BooleanSupplier reached) {
         long until = now + bound;
         while (!reached.getAsBoolean()) {
-            check(now <= until, () -> what + " within " + bound / 1_000 + " ms: " + back);
+            check(now <= until, () -> what + " within " + bound / 1_000 + " ms: " + healed);
             step();
         }
     }
 
-    private static @Nullable SimulatedNode leader(List<SimulatedNode> back) {
+    private static @Nullable SimulatedNode leader(List<SimulatedNode> healed) {
         List<SimulatedNode> leaders =
-                back.stream().filter(SimulatedNode::isLeader).toList();
+                healed.stream().filter(SimulatedNode::isLeader).toList();
         return leaders.size() == 1 ? leaders.get(0) : null;
     }
 
-    private static boolean isWanted(@Nullable SimulatedNode leader, List<SimulatedNode> back) {
+    private static boolean isWanted(@Nullable SimulatedNode leader, List<SimulatedNode> healed) {
         return leader != null
-                && back.stream().noneMatch(other -> other.priority() > leader.priority() && other.canLead());
+                && healed.stream().noneMatch(other -> other.priority() > leader.priority() && other.canLead());
     }
 
-    private void mustStay(List<SimulatedNode> back, long micros) {
+    private void checkStableLeader(List<SimulatedNode> healed, long micros) {
         Ballot highest = Ballot.ZERO;
-        for (SimulatedNode node : back) {
+        for (SimulatedNode node : healed) {
             highest = node.isLeader() ? highest.max(node.ledBallot()) : highest;
         }
         Ballot stays = highest;
@@ -428,33 +435,33 @@ public final class Simulation {
         while (now <= until) {
             step();
         }
-        SimulatedNode leader = leader(back);
+        SimulatedNode leader = leader(healed);
         check(
                 leader != null && leader.ledBallot().equals(stays),
-                () -> "liveness: a leader that all nodes can reach keeps its ballot, " + stays + ": " + back);
+                () -> "liveness: a leader that all nodes can reach keeps its ballot, " + stays + ": " + healed);
     }
 
     /** Checks for leaks. State that is in flight varies between scans, while leaked state appears in all of them. */
-    private void mustBeEmpty(List<SimulatedNode> back) {
-        for (SimulatedNode node : back) {
-            Leftovers leftovers = new Leftovers();
+    private void checkNoLeaks(List<SimulatedNode> healed) {
+        for (SimulatedNode node : healed) {
+            LeakCheck leakCheck = new LeakCheck();
             long pause = Swarm.TICK_MICROS;
-            for (long end = now + QUIET_MICROS; now < end && !leftovers.areNone(); pause += pause / 4) {
+            for (long end = now + QUIET_MICROS; now < end && !leakCheck.areNone(); pause += pause / 4) {
                 long until = now + random.nextLong(pause);
                 while (now <= until) {
                     step();
                 }
-                leftovers.look(node.parts());
+                leakCheck.scan(node.parts());
             }
-            check(leftovers.areNone(), () -> "quiet means empty: " + node + " has fields that are " + leftovers);
+            check(leakCheck.areNone(), () -> "quiet means empty: " + node + " has fields that are " + leakCheck);
         }
     }
 
-    private void mustBeEqual(List<SimulatedNode> back) {
-        for (SimulatedNode node : back) {
+    private void checkEqualStates(List<SimulatedNode> healed) {
+        for (SimulatedNode node : healed) {
             check(
-                    node.machine().hash() == back.get(0).machine().hash(),
-                    () -> "equal states: " + witness.executed() + " slots were executed, " + back);
+                    node.machine().hash() == healed.get(0).machine().hash(),
+                    () -> "equal states: " + invariantChecker.executed() + " slots were executed, " + healed);
             node.machine().compareState();
         }
     }

@@ -31,22 +31,22 @@ final class SnapshotFacts {
 
     /** Records that the snapshot store reports the snapshot as durable. */
     void isDurable(SnapshotStore.Id id) {
-        mustBeWritten(id);
+        checkWritten(id);
         upTo = Math.max(upTo, id.slot());
     }
 
     /** Records that a snapshot is durable but unverified. */
     void isOnTrial(SnapshotStore.Id id) {
-        mustBeWritten(id);
+        checkWritten(id);
         triedUpTo = Math.max(triedUpTo, id.slot());
     }
 
     /** Checks a snapshot that is about to be promoted to verified. */
     void settles(SnapshotStore.Id id) {
-        mustBeWritten(id);
+        checkWritten(id);
     }
 
-    private void mustBeWritten(SnapshotStore.Id id) {
+    private void checkWritten(SnapshotStore.Id id) {
         check(
                 written.containsKey(id),
                 () -> "snapshots: the storage of node " + node + " reports " + id + ", which was never written");
@@ -60,7 +60,7 @@ final class SnapshotFacts {
      */
     void found(SnapshotStore.@Nullable Id id, boolean isAtFault) {
         if (id != null) {
-            mustBeWritten(id);
+            checkWritten(id);
         }
         long slot = id == null ? 0 : id.slot();
         check(

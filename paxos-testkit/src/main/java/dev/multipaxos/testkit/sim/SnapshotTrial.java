@@ -57,7 +57,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     }
 
     private final GuardedWorkload<C, R> workload;
-    private final Supplier<String> who;
+    private final Supplier<String> owner;
     private final long slot; // the slot after which the snapshot was captured
     private final boolean intoUsed;
     private final int commands; // the number of commands to execute before the restore
@@ -79,13 +79,13 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
             @Nullable StateMachine<C, R> older) {
         this.workload = workload;
         this.slot = slot;
-        this.who = () -> node.get() + ", after slot " + slot;
+        this.owner = () -> node.get() + ", after slot " + slot;
         this.intoUsed = random.nextBoolean();
         this.commands = COMMANDS_MIN + random.nextInt(COMMANDS_MAX - COMMANDS_MIN + 1);
-        this.early = workload.state(machine, who);
+        this.early = workload.state(machine, owner);
         this.at = at;
-        this.digest = workload.digest(machine, at, who);
-        this.late = workload.capture(machine, who);
+        this.digest = workload.digest(machine, at, owner);
+        this.late = workload.capture(machine, owner);
         this.tried = Tried.snapshot(
                 older == null
                         ? "a fresh state machine, restored from the snapshot,"
@@ -109,18 +109,18 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     }
 
     private StateMachine<C, R> restored(StateMachine<C, R> machine, Bytes snapshot, String how) {
-        workload.restore(machine, slot, snapshot, who);
-        OptionalLong restoredDigest = workload.digest(machine, at, who);
+        workload.restore(machine, slot, snapshot, owner);
+        OptionalLong restoredDigest = workload.digest(machine, at, owner);
         workload.check(
                 restoredDigest.equals(digest),
-                () -> "digest: at " + who.get() + " it was " + digest + "; " + how + " has " + restoredDigest
+                () -> "digest: at " + owner.get() + " it was " + digest + "; " + how + " has " + restoredDigest
                         + "; perhaps the digest depends on iteration order or object identity, or `snapshot`"
                         + " omits some state");
         if (workload.isCanonical()) {
-            Bytes again = workload.state(machine, who);
+            Bytes again = workload.state(machine, owner);
             workload.check(
                     again.equals(early),
-                    () -> "snapshot: captured at " + who.get() + "; " + how + " produces a different snapshot: "
+                    () -> "snapshot: captured at " + owner.get() + "; " + how + " produces a different snapshot: "
                             + GuardedWorkload.difference(early, again));
         }
         return machine;
@@ -143,30 +143,30 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
 
     private void happened(Happened next) {
         happened.add(next);
-        mustDoTheSame(restored, next, tried);
+        checkSameBehavior(restored, next, tried);
     }
 
     /** Checks after a slot that the copy's next timer equals the original's. */
-    void mustWaitFor(@Nullable Instant next) {
-        Instant found = workload.nextTimer(restored, who);
+    void checkNextTimer(@Nullable Instant next) {
+        Instant found = workload.nextTimer(restored, owner);
         workload.check(
                 Objects.equals(found, next),
-                () -> "snapshot: captured at " + who.get() + "; " + happened.size()
+                () -> "snapshot: captured at " + owner.get() + "; " + happened.size()
                         + " commands and events later the original's next timer is " + next
                         + ", but the restored state machine's is " + found
                         + "; perhaps `snapshot` omits the deadlines");
     }
 
-    private void mustDoTheSame(StateMachine<C, R> machine, Happened what, Tried how) {
+    private void checkSameBehavior(StateMachine<C, R> machine, Happened what, Tried how) {
         if (!(what instanceof Applied next)) {
-            tell(machine, what);
+            deliverEvent(machine, what);
             return;
         }
         Bytes encoded = apply(machine, next);
         if (!encoded.equals(next.answer)) {
             checkDeterminism();
             throw workload.found(
-                    how.check + who.get() + "; then in " + place(next) + ", the original returned "
+                    how.check + owner.get() + "; then in " + place(next) + ", the original returned "
                             + workload.answer(next.answer) + "; " + how.how + " returns " + workload.answer(encoded)
                             + how.hint,
                     null);
@@ -175,14 +175,17 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
 
     private Bytes apply(StateMachine<C, R> machine, Applied next) {
         return workload.encoded(workload.apply(
-                machine, next.at, workload.command(next.command), () -> "restored from the snapshot of " + who.get()));
+                machine,
+                next.at,
+                workload.command(next.command),
+                () -> "restored from the snapshot of " + owner.get()));
     }
 
-    private void tell(StateMachine<C, R> machine, Happened event) {
+    private void deliverEvent(StateMachine<C, R> machine, Happened event) {
         if (event instanceof Ended session) {
-            workload.sessionEnded(machine, session.at, session.ended, who);
+            workload.sessionEnded(machine, session.at, session.ended, owner);
         } else {
-            workload.onTimer(machine, event.at(), who);
+            workload.onTimer(machine, event.at(), owner);
         }
     }
 
@@ -198,12 +201,12 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         List<StateMachine<C, R>> copies = new ArrayList<>();
         for (int i = 0; i < COPIES; i++) {
             StateMachine<C, R> copy = workload.machine();
-            workload.restore(copy, slot, early, who);
+            workload.restore(copy, slot, early, owner);
             copies.add(copy);
         }
         for (Happened each : happened) {
             if (!(each instanceof Applied next)) {
-                copies.forEach(copy -> tell(copy, each));
+                copies.forEach(copy -> deliverEvent(copy, each));
                 continue;
             }
             List<Bytes> answers = copies.stream().map(copy -> apply(copy, next)).toList();
@@ -211,7 +214,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
                 workload.check(
                         answer.equals(answers.get(0)),
                         () -> "determinism: " + place(next)
-                                + ": two state machines, restored from the same snapshot of " + who.get()
+                                + ": two state machines, restored from the same snapshot of " + owner.get()
                                 + ", returned " + workload.answer(answers.get(0)) + " and " + workload.answer(answer));
             }
         }
@@ -225,10 +228,10 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
      * @return the state machine that replaces the original
      */
     StateMachine<C, R> finish(@Nullable StateMachine<C, R> original) {
-        Bytes written = workload.write(late, who);
+        Bytes written = workload.write(late, owner);
         workload.check(
                 !workload.isCanonical() || written.equals(early),
-                () -> "snapshot: captured at " + who.get() + "; written " + happened.size()
+                () -> "snapshot: captured at " + owner.get() + "; written " + happened.size()
                         + " commands after the capture, it differs from the snapshot written immediately: "
                         + GuardedWorkload.difference(early, written));
         StateMachine<C, R> used = intoUsed ? original : null;
@@ -239,17 +242,19 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         StateMachine<C, R> next =
                 used != null ? restored(used, early, how) : restored(workload.machine(), written, how);
         Tried late = Tried.snapshot(how);
-        happened.forEach(each -> mustDoTheSame(next, each, late));
-        if (restored instanceof Detached<C, R> stored) {
-            mustGoOn(stored);
+        happened.forEach(each -> checkSameBehavior(next, each, late));
+        if (restored instanceof StandaloneStore<C, R> stored) {
+            checkRecovery(stored);
         }
         return next;
     }
 
     /** Crashes the copy in the middle of the last slot, and replays the inputs that its store does not hold. */
-    private void mustGoOn(Detached<C, R> stored) {
+    private void checkRecovery(StandaloneStore<C, R> stored) {
         long held = stored.endWithinSlot();
         Tried again = Tried.store(held);
-        happened.stream().filter(each -> each.at().slot() > held).forEach(each -> mustDoTheSame(stored, each, again));
+        happened.stream()
+                .filter(each -> each.at().slot() > held)
+                .forEach(each -> checkSameBehavior(stored, each, again));
     }
 }

@@ -61,7 +61,7 @@ final class Store {
     }
 
     /** Deletes the files of the ended incarnation after its state machine has released them. */
-    void isLeft() {
+    void deleteAbandoned() {
         places.delete(left);
         left = null;
     }

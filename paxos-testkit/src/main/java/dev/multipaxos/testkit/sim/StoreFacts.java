@@ -37,7 +37,7 @@ final class StoreFacts {
     private final Map<Bytes, Bytes> held = new HashMap<>(); // as of the durable slot
     private final TreeMap<Long, Change> changes = new TreeMap<>(); // by slot, after the durable slot
     private long durable; // the last slot that the state machine has reported as durable
-    private boolean saysLost; // whether open returned LOST for a new store
+    private boolean reportsLost; // whether open returned LOST for a new store
     private boolean isLost; // whether the store was lost, in which case the next open must return LOST
 
     /** {@return the last slot that the state machine has reported as durable} */
@@ -61,7 +61,7 @@ final class StoreFacts {
 
     /** Records the slot that the state machine reports as durable. Returns the violation, or null if there is none. */
     @Nullable
-    String saysDurable(long slot) {
+    String recordDurable(long slot) {
         if (slot <= durable) { // it may under-report, for example just after opening
             return null;
         } else if (slot > executed()) {
@@ -76,21 +76,22 @@ final class StoreFacts {
 
     /** Checks a store that the next incarnation opened. Returns the violation, or null if there is none. */
     @Nullable
-    String opens(long says, List<Entry> found) {
-        long slot = says == DurableStateMachine.LOST ? 0 : says;
+    String opens(long returned, List<Entry> found) {
+        long slot = returned == DurableStateMachine.LOST ? 0 : returned;
         if (slot < 0) {
-            return "`open` returned " + says + ", which is not a valid slot";
-        } else if (isLost && says != DurableStateMachine.LOST) {
-            return "`open` returned " + says
+            return "`open` returned " + returned + ", which is not a valid slot";
+        } else if (isLost && returned != DurableStateMachine.LOST) {
+            return "`open` returned " + returned
                     + " after the store was lost, although it had returned LOST for a new store";
         } else if (slot < durable) {
-            return "`open` returned " + (says == slot ? says : "LOST") + ", but `durableSlot` had reported slot "
+            return "`open` returned " + (returned == slot ? returned : "LOST")
+                    + ", but `durableSlot` had reported slot "
                     + durable + " as durable: perhaps it reports a transaction that is not committed yet, or the files"
                     + " are not in the directory of the `Place`";
         } else if (slot != durable && !changes.containsKey(slot)) {
-            return "`open` returned " + says + ", but the last slot that the store was given is " + executed();
+            return "`open` returned " + returned + ", but the last slot that the store was given is " + executed();
         }
-        saysLost |= says == DurableStateMachine.LOST;
+        reportsLost |= returned == DurableStateMachine.LOST;
         isLost = false;
         changes.tailMap(slot, false).clear();
         Map<Bytes, Bytes> due = new HashMap<>(held);
@@ -132,7 +133,7 @@ final class StoreFacts {
      * {@return whether the state machine reports a new store as lost, which allows the simulation to delete the store}
      */
     boolean mayBeLost() {
-        return saysLost;
+        return reportsLost;
     }
 
     /** Records the loss of the whole store. */

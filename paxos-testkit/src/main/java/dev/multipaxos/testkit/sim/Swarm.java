@@ -11,7 +11,7 @@ import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.runtime.session.SessionRules;
-import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.FeatureLevels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -50,7 +50,7 @@ record Swarm(
         Parameters parameters,
         int segmentBytes,
         Limits limits,
-        Theme theme,
+        ScenarioProfile theme,
         Retention retention,
         int scrubMicros,
         int snapshotPaddingBytes,
@@ -81,7 +81,7 @@ record Swarm(
      * Faults that need a fixed membership, because a node that loses its disk is not replaced and the simulation counts
      * the remaining nodes.
      */
-    private static final Set<Fault> WITH_THE_SAME_MEMBERS = EnumSet.of(
+    private static final Set<Fault> NEED_FIXED_MEMBERS = EnumSet.of(
             Fault.UPGRADES,
             Fault.ROT,
             Fault.LOST_WRITE,
@@ -100,9 +100,9 @@ record Swarm(
             int phase2 = 1 + random.nextInt(size);
             quorums = new Quorums(size, size + 1 - phase2, phase2);
         }
-        Theme theme = Theme.draw(random, quorums.phase1() < size && quorums.phase2() < size);
-        boolean roomy = random.nextInt(4) == 0 && !theme.isScarce();
-        int alpha = 1 + random.nextInt(roomy ? 64 : 8);
+        ScenarioProfile theme = ScenarioProfile.draw(random, quorums.phase1() < size && quorums.phase2() < size);
+        boolean generous = random.nextInt(4) == 0 && !theme.isScarce();
+        int alpha = 1 + random.nextInt(generous ? 64 : 8);
         int heartbeat = 1 + random.nextInt(4);
         Parameters parameters = new Parameters(
                 alpha,
@@ -110,9 +110,9 @@ record Swarm(
                 heartbeat,
                 heartbeat * (3 + random.nextInt(5)),
                 seed | 1,
-                10 + random.nextInt(roomy ? 4_000 : 300),
-                1 + random.nextInt(roomy ? 10_000 : 200),
-                random.nextInt(roomy ? 10_000 : 300));
+                10 + random.nextInt(generous ? 4_000 : 300),
+                1 + random.nextInt(generous ? 10_000 : 200),
+                random.nextInt(generous ? 10_000 : 300));
         List<Fault> left = new ArrayList<>(config.faults());
         left.remove(Fault.LATE_GRANTS); // chosen only in runs with leases
         left.remove(Fault.UPGRADES);
@@ -148,7 +148,7 @@ record Swarm(
             drawn.add(Fault.HAND_OVER);
         }
         if (hasNewMembers(seed) && config.faults().contains(Fault.NEW_MEMBERS)) {
-            drawn.removeAll(WITH_THE_SAME_MEMBERS);
+            drawn.removeAll(NEED_FIXED_MEMBERS);
             drawn.add(Fault.NEW_MEMBERS);
         }
         if (size > 1 && hasWitness(seed) && config.faults().contains(Fault.WITNESS)) {
@@ -165,7 +165,7 @@ record Swarm(
                 && drawn.stream().anyMatch(Fault::isDamage)
                 && random.nextInt(config.unboundedEvery()) == 0;
         if (config.forced().contains(Fault.NEW_MEMBERS)) {
-            drawn.removeAll(WITH_THE_SAME_MEMBERS);
+            drawn.removeAll(NEED_FIXED_MEMBERS);
         }
         drawn.addAll(config.forced());
         boolean changesMembers = drawn.contains(Fault.NEW_MEMBERS);
@@ -181,7 +181,7 @@ record Swarm(
                 2 << random.nextInt(6),
                 1 + size + random.nextInt(8),
                 answerBytesMax(seed, size + remoteClients));
-        int batchBytesMax = 1 + random.nextInt(roomy ? 4_000 : 500);
+        int batchBytesMax = 1 + random.nextInt(generous ? 4_000 : 500);
         int largestBytes = Math.max(batchBytesMax, paddingBytesMax + commandBytesMax + OVERHEAD_BYTES);
         Retention retention = theme.retention(random);
         int snapshotPaddingBytes = theme.snapshotPaddingBytes(random);
@@ -329,7 +329,7 @@ record Swarm(
     /** {@return the maximum time for all nodes to receive a snapshot from one node, including retransmissions} */
     long transferMicros() {
         long bytes = 4L * nodes() * (snapshotPaddingBytes + PAGE_BYTES);
-        return bytes * 1_000_000 / (retention.transferBytesPerSecond() * theme.transferHaste());
+        return bytes * 1_000_000 / (retention.transferBytesPerSecond() * theme.transferSpeedUp());
     }
 
     /** {@return whether a node starts this incarnation with the next application version} */
@@ -339,9 +339,12 @@ record Swarm(
     }
 
     /** {@return the feature levels that a node supports after this many upgrades} */
-    Levels levels(int version, int upgrades) {
-        return new Levels(
-                Levels.KNOWN, version, upgrades == 0 ? 0 : limits(upgrades).valueBytes(), 0);
+    FeatureLevels levels(int version, int upgrades) {
+        return new FeatureLevels(
+                FeatureLevels.KNOWN,
+                version,
+                upgrades == 0 ? 0 : limits(upgrades).valueBytes(),
+                0);
     }
 
     /** {@return a node's limits after this many upgrades} */

@@ -55,27 +55,27 @@ final class AtomicRun<S, C, R> {
     /**
      * Runs a simulation.
      *
-     * @param troubles the percentage of calls with an unknown outcome, and also the percentage that fail definitely
+     * @param failurePercent the percentage of calls with an unknown outcome, and also the percentage that fail definitely
      */
     static <S, C, R> AtomicRun<S, C, R> run(
             Specification<S, C, R> specification,
             SplittableRandom random,
             int clients,
             int operations,
-            int troubles,
+            int failurePercent,
             Function<SplittableRandom, C> command) {
         AtomicRun<S, C, R> run = new AtomicRun<>(specification, random);
-        run.go(clients, operations, troubles, command);
+        run.go(clients, operations, failurePercent, command);
         return run;
     }
 
-    private void go(int clients, int operations, int troubles, Function<SplittableRandom, C> command) {
+    private void go(int clients, int operations, int failurePercent, Function<SplittableRandom, C> command) {
         Map<Integer, Call> open = new HashMap<>();
         for (int invoked = 0; invoked < operations; ) {
             int client = random.nextInt(clients);
             Call call = open.get(client);
             if (call == null) {
-                open.put(client, new Call(client, command.apply(random), fate(troubles)));
+                open.put(client, new Call(client, command.apply(random), fate(failurePercent)));
                 invoked++;
             } else if (!call.executed && call.fate == Fate.ANSWERED) {
                 execute(call);
@@ -87,9 +87,9 @@ final class AtomicRun<S, C, R> {
         }
     }
 
-    private Fate fate(int troubles) {
+    private Fate fate(int failurePercent) {
         int drawn = random.nextInt(100);
-        return drawn < troubles ? Fate.UNKNOWN : drawn < 2 * troubles ? Fate.NOT_EXECUTED : Fate.ANSWERED;
+        return drawn < failurePercent ? Fate.UNKNOWN : drawn < 2 * failurePercent ? Fate.NOT_EXECUTED : Fate.ANSWERED;
     }
 
     private void end(Call call) {

@@ -25,16 +25,17 @@ import org.junit.jupiter.api.Test;
  */
 class LinearizabilityCheckerTest {
 
-    private static Scene<KeyValue.Command<String, Integer>, Optional<Integer>> map() {
-        return new Scene<>();
+    private static HistoryBuilder<KeyValue.Command<String, Integer>, Optional<Integer>> map() {
+        return new HistoryBuilder<>();
     }
 
-    private static Verdict<?, ?> verdict(Scene<KeyValue.Command<String, Integer>, Optional<Integer>> scene) {
-        return new LinearizabilityChecker<>(MAP).check(scene.history());
+    private static Verdict<?, ?> verdict(
+            HistoryBuilder<KeyValue.Command<String, Integer>, Optional<Integer>> historyBuilder) {
+        return new LinearizabilityChecker<>(MAP).check(historyBuilder.history());
     }
 
-    private static Verdict<Integer, Integer> counter(Scene<Integer, Integer> scene) {
-        return new LinearizabilityChecker<>(COUNTER).check(scene.history());
+    private static Verdict<Integer, Integer> counter(HistoryBuilder<Integer, Integer> historyBuilder) {
+        return new LinearizabilityChecker<>(COUNTER).check(historyBuilder.history());
     }
 
     private static void assertBlames(Verdict<?, ?> verdict, Long... ids) {
@@ -67,19 +68,20 @@ class LinearizabilityCheckerTest {
 
     @Test
     void a_read_concurrent_with_a_write_sees_either_value_but_later_reads_never_go_back() {
-        Scene<KeyValue.Command<String, Integer>, Optional<Integer>> scene = map().answered(1, 1, 2, put("x", 1), NONE)
+        HistoryBuilder<KeyValue.Command<String, Integer>, Optional<Integer>> historyBuilder = map().answered(
+                        1, 1, 2, put("x", 1), NONE)
                 .answered(1, 3, 10, put("x", 2), some(1))
                 .answered(2, 4, 5, get("x"), some(1))
                 .answered(3, 6, 7, get("x"), some(2));
-        assertExplains(verdict(scene), 1L, 3L, 2L, 4L);
-        assertBlames(verdict(scene.answered(2, 8, 9, get("x"), some(1))), 4L, 5L);
+        assertExplains(verdict(historyBuilder), 1L, 3L, 2L, 4L);
+        assertBlames(verdict(historyBuilder.answered(2, 8, 9, get("x"), some(1))), 4L, 5L);
     }
 
     @Test
     void a_lost_update_is_found() {
-        Scene<Integer, Integer> scene = new Scene<>();
-        scene.answered(1, 1, 4, 1, 1).answered(2, 2, 3, 1, 1);
-        assertBlames(counter(scene), 1L, 2L);
+        HistoryBuilder<Integer, Integer> historyBuilder = new HistoryBuilder<>();
+        historyBuilder.answered(1, 1, 4, 1, 1).answered(2, 2, 3, 1, 1);
+        assertBlames(counter(historyBuilder), 1L, 2L);
     }
 
     @Test
@@ -90,39 +92,49 @@ class LinearizabilityCheckerTest {
     @Test
     void a_command_that_was_applied_twice_is_found() {
         assertBlames(
-                counter(new Scene<Integer, Integer>().answered(1, 1, 2, 1, 1).answered(1, 3, 4, 0, 2)), 2L);
+                counter(new HistoryBuilder<Integer, Integer>()
+                        .answered(1, 1, 2, 1, 1)
+                        .answered(1, 3, 4, 0, 2)),
+                2L);
     }
 
     @Test
     void a_call_of_unknown_outcome_may_take_effect_late_or_never() {
         assertExplains(
-                counter(new Scene<Integer, Integer>()
+                counter(new HistoryBuilder<Integer, Integer>()
                         .unknown(1, 1, 2, 1)
                         .answered(2, 3, 4, 0, 0)
                         .answered(2, 5, 6, 0, 1)),
                 2L,
                 1L,
                 3L);
-        assertExplains(counter(new Scene<Integer, Integer>().unknown(1, 1, 2, 1).answered(2, 3, 4, 0, 0)), 2L);
+        assertExplains(
+                counter(new HistoryBuilder<Integer, Integer>()
+                        .unknown(1, 1, 2, 1)
+                        .answered(2, 3, 4, 0, 0)),
+                2L);
     }
 
     @Test
     void a_call_of_unknown_outcome_cannot_take_effect_twice_be_undone_or_precede_its_invocation() {
         assertBlames(
-                counter(new Scene<Integer, Integer>()
+                counter(new HistoryBuilder<Integer, Integer>()
                         .unknown(1, 1, 2, 1)
                         .answered(2, 3, 4, 0, 1)
                         .answered(2, 5, 6, 0, 2)),
                 3L);
         assertBlames(
-                counter(new Scene<Integer, Integer>()
+                counter(new HistoryBuilder<Integer, Integer>()
                         .unknown(1, 1, 2, 1)
                         .answered(2, 3, 4, 0, 1)
                         .answered(2, 5, 6, 0, 0)),
                 2L,
                 3L);
         assertBlames(
-                counter(new Scene<Integer, Integer>().answered(2, 1, 2, 0, 1).unknown(1, 3, 4, 1)), 1L);
+                counter(new HistoryBuilder<Integer, Integer>()
+                        .answered(2, 1, 2, 0, 1)
+                        .unknown(1, 3, 4, 1)),
+                1L);
     }
 
     @Test
@@ -148,18 +160,19 @@ class LinearizabilityCheckerTest {
 
     @Test
     void a_write_acknowledged_without_a_result_takes_effect_before_it_returns() {
-        Scene<KeyValue.Command<String, Integer>, Optional<Integer>> scene = map().executed(1, 1, 2, put("x", 1))
+        HistoryBuilder<KeyValue.Command<String, Integer>, Optional<Integer>> historyBuilder = map().executed(
+                        1, 1, 2, put("x", 1))
                 .executed(1, 3, 6, put("x", 2))
                 .executed(3, 4, 5, get("x"));
-        assertExplains(verdict(scene), 1L, 2L, 3L);
-        assertBlames(verdict(scene.answered(2, 7, 8, get("x"), some(1))), 2L, 4L);
+        assertExplains(verdict(historyBuilder), 1L, 2L, 3L);
+        assertBlames(verdict(historyBuilder.answered(2, 7, 8, get("x"), some(1))), 2L, 4L);
     }
 
     @Test
     void a_write_of_the_current_value_may_be_ordered_after_a_concurrent_write() {
         assertExplains(
                 new LinearizabilityChecker<>(ACKNOWLEDGING)
-                        .check(new Scene<Integer, Integer>()
+                        .check(new HistoryBuilder<Integer, Integer>()
                                 .answered(1, 1, 4, 1, 0)
                                 .answered(2, 2, 3, 2, 0)
                                 .answered(2, 5, 6, 0, 1)
@@ -171,7 +184,7 @@ class LinearizabilityCheckerTest {
 
     @Test
     void of_two_equal_excused_commands_the_one_that_returned_first_may_be_ordered_first() {
-        List<Operation<Integer, Integer>> operations = new Scene<Integer, Integer>()
+        List<Operation<Integer, Integer>> operations = new HistoryBuilder<Integer, Integer>()
                 .answered(1, 1, 10, 1, 9)
                 .answered(2, 2, 3, 1, 9)
                 .answered(3, 4, 5, 0, 1)
@@ -186,10 +199,11 @@ class LinearizabilityCheckerTest {
     @SuppressWarnings("NullAway") // NullAway cannot infer that these type arguments are nullable
     void null_is_a_valid_response_and_a_valid_state() {
         Specification<String, String, String> last = Specification.of(null, (before, word) -> new Step<>(word, before));
-        Scene<String, String> scene = new Scene<String, String>().answered(1, 1, 2, "a", null);
-        assertExplains(new LinearizabilityChecker<>(last).check(scene.history()), 1L);
+        HistoryBuilder<String, String> historyBuilder =
+                new HistoryBuilder<String, String>().answered(1, 1, 2, "a", null);
+        assertExplains(new LinearizabilityChecker<>(last).check(historyBuilder.history()), 1L);
         Verdict<String, String> verdict = new LinearizabilityChecker<>(last)
-                .check(scene.answered(1, 3, 4, "b", null).history());
+                .check(historyBuilder.answered(1, 3, 4, "b", null).history());
         assertBlames(verdict, 1L, 2L);
         assertThat(verdict.message())
                 .contains("If it says that the answer is not known, the outcome is Outcome.Executed.");
@@ -199,7 +213,7 @@ class LinearizabilityCheckerTest {
     void writes_that_do_not_overlap_keep_their_order() {
         assertBlames(
                 new LinearizabilityChecker<>(QUEUE)
-                        .check(new Scene<Integer, Integer>()
+                        .check(new HistoryBuilder<Integer, Integer>()
                                 .answered(1, 1, 2, 7, 7)
                                 .answered(2, 3, 4, 8, 8)
                                 .answered(3, 5, 6, 0, 8)
@@ -209,7 +223,7 @@ class LinearizabilityCheckerTest {
                 3L);
         assertExplains(
                 new LinearizabilityChecker<>(QUEUE)
-                        .check(new Scene<Integer, Integer>()
+                        .check(new HistoryBuilder<Integer, Integer>()
                                 .answered(1, 1, 3, 7, 7)
                                 .answered(2, 2, 4, 8, 8)
                                 .answered(3, 5, 6, 0, 8)
@@ -286,12 +300,12 @@ class LinearizabilityCheckerTest {
      * Builds a hard history: each order of the overlapping calls gives a different queue, and none explains the
      * response.
      */
-    private static Scene<Integer, Integer> hard(int calls) {
-        Scene<Integer, Integer> scene = new Scene<>();
+    private static HistoryBuilder<Integer, Integer> hard(int calls) {
+        HistoryBuilder<Integer, Integer> historyBuilder = new HistoryBuilder<>();
         for (int i = 1; i <= calls; i++) {
-            scene.unknown(i, 1, 2, i);
+            historyBuilder.unknown(i, 1, 2, i);
         }
-        return scene.answered(0, 3, 4, 0, -1);
+        return historyBuilder.answered(0, 3, 4, 0, -1);
     }
 
     private static final Specification<List<Integer>, Integer, Integer> QUEUES =
@@ -319,22 +333,22 @@ class LinearizabilityCheckerTest {
 
     @Test
     void many_writes_of_unknown_outcome_keep_the_search_of_a_register_small() {
-        Scene<KeyValue.Command<String, Integer>, Optional<Integer>> scene = map();
+        HistoryBuilder<KeyValue.Command<String, Integer>, Optional<Integer>> historyBuilder = map();
         for (int i = 0; i < 400; i++) {
-            scene.unknown(i, 1, 2, put("x", i));
+            historyBuilder.unknown(i, 1, 2, put("x", i));
         }
-        Verdict<?, ?> verdict = verdict(scene.answered(400, 3, 4, get("x"), some(-1)));
+        Verdict<?, ?> verdict = verdict(historyBuilder.answered(400, 3, 4, get("x"), some(-1)));
         assertBlames(verdict, 401L);
         assertThat(verdict.steps()).isLessThan(1_000_000);
     }
 
     @Test
     void equal_commands_of_unknown_outcome_are_treated_as_interchangeable() {
-        Scene<Integer, Integer> scene = new Scene<>();
+        HistoryBuilder<Integer, Integer> historyBuilder = new HistoryBuilder<>();
         for (int i = 0; i < 60; i++) {
-            scene.unknown(i, i, i + 1, 1);
+            historyBuilder.unknown(i, i, i + 1, 1);
         }
-        Verdict<Integer, Integer> verdict = counter(scene.answered(100, 100, 101, 0, 61));
+        Verdict<Integer, Integer> verdict = counter(historyBuilder.answered(100, 100, 101, 0, 61));
         assertBlames(verdict, 61L);
         assertThat(verdict.steps()).isLessThan(1_000);
     }

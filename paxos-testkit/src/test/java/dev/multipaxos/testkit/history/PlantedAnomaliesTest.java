@@ -31,9 +31,9 @@ class PlantedAnomaliesTest {
     }
 
     private static History<Command<String, Integer>, Optional<Integer>> run(
-            long seed, int clients, int operations, int troubles) {
+            long seed, int clients, int operations, int failurePercent) {
         History<Command<String, Integer>, Optional<Integer>> seen = AtomicRun.run(
-                        MAP, new SplittableRandom(seed), clients, operations, troubles, commands())
+                        MAP, new SplittableRandom(seed), clients, operations, failurePercent, commands())
                 .history();
         return History.of(seen.operations().stream()
                 .map(operation -> operation.isAnswered() && operation.command() instanceof Put
@@ -73,9 +73,10 @@ class PlantedAnomaliesTest {
         return new LinearizabilityChecker<>(MAP).check(History.of(new ArrayList<>(operations.values())));
     }
 
-    private static void assertFound(int seeds, int clients, int operations, int troubles) {
+    private static void assertFound(int seeds, int clients, int operations, int failurePercent) {
         for (long seed = 1; seed <= seeds; seed++) {
-            History<Command<String, Integer>, Optional<Integer>> history = run(seed, clients, operations, troubles);
+            History<Command<String, Integer>, Optional<Integer>> history =
+                    run(seed, clients, operations, failurePercent);
             Verdict<?, ?> right = new LinearizabilityChecker<>(MAP).check(history);
             assertThat(right.isLinearizable()).as("seed %d: %s", seed, right).isTrue();
 

@@ -166,18 +166,18 @@ class RandomHistoriesTest {
             History<C, R> history = small(specification, new SplittableRandom(seed), command, answer);
             boolean expected = Oracle.isLinearizable(specification, history);
             Verdict<C, R> verdict = new LinearizabilityChecker<>(specification).check(history);
-            String said = "seed " + seed + System.lineSeparator() + history + verdict;
+            String description = "seed " + seed + System.lineSeparator() + history + verdict;
 
             assertThat(verdict.kind())
-                    .as(said)
+                    .as(description)
                     .isEqualTo(expected ? Verdict.Kind.LINEARIZABLE : Verdict.Kind.NOT_LINEARIZABLE);
             if (expected) {
                 linearizable++;
                 assertThat(Oracle.explains(specification, verdict.operations()))
-                        .as(said)
+                        .as(description)
                         .isTrue();
             } else {
-                assertBlamesTheFewest(specification, history, verdict, said);
+                assertBlamesTheFewest(specification, history, verdict, description);
             }
         }
         assertThat(linearizable)
@@ -215,17 +215,17 @@ class RandomHistoriesTest {
      * excused, but some order does if any blamed operation is excused too.
      */
     private static <S, C, R> void assertBlamesTheFewest(
-            Specification<S, C, R> specification, History<C, R> history, Verdict<C, R> verdict, String said) {
+            Specification<S, C, R> specification, History<C, R> history, Verdict<C, R> verdict, String description) {
         List<Operation<C, R>> blamed = verdict.operations();
-        assertThat(blamed).as(said).isNotEmpty();
+        assertThat(blamed).as(description).isNotEmpty();
         assertThat(Oracle.isLinearizable(specification, history, without(history.operations(), blamed)))
-                .as(said)
+                .as(description)
                 .isFalse();
         for (Operation<C, R> one : blamed) {
             List<Operation<C, R>> others = new ArrayList<>(blamed);
             others.remove(one);
             assertThat(Oracle.isLinearizable(specification, history, without(history.operations(), others)))
-                    .as(said)
+                    .as(description)
                     .isTrue();
         }
     }

@@ -52,14 +52,14 @@ class TransactionCheckerTest {
                   T1 = client 2 [12, 22] committed: read y = [], append 2 to x""");
         assertThat(anomaly.orElseThrow().transactions()).isEqualTo(history);
         assertThat(anomaly.orElseThrow().needs()).isEqualTo(Order.ANY);
-        new Run().ok(list("x"), append("y", 1)).ok(list("y", 1), append("x", 2)).isRight();
+        new Run().ok(list("x"), append("y", 1)).ok(list("y", 1), append("x", 2)).isSerializable();
     }
 
     @Test
     void writes_in_opposite_orders_are_g0() {
         Run run = new Run().ok(append("x", 1), append("y", 1)).ok(append("x", 2), append("y", 2));
         run.ok(list("x", 1, 2), list("y", 2, 1)).has(Kind.G0, Kind.WRONG_READ);
-        run.ok(list("x", 1, 2), list("y", 1, 2)).isRight();
+        run.ok(list("x", 1, 2), list("y", 1, 2)).isSerializable();
     }
 
     @Test
@@ -67,7 +67,7 @@ class TransactionCheckerTest {
         Run run = new Run().then(ABORTED, append("x", 1), write("r", 1));
         run.ok(list("x", 1)).has(Kind.G1A, Kind.G1A);
         run.ok(read("r", 1)).has(Kind.G1A, Kind.G1A);
-        run.ok(list("x"), read("r", null)).isRight();
+        run.ok(list("x"), read("r", null)).isSerializable();
     }
 
     @Test
@@ -75,7 +75,7 @@ class TransactionCheckerTest {
         Run run = new Run().ok(append("x", 1), append("x", 2), write("r", 1), write("r", 2));
         run.ok(list("x", 1)).has(Kind.G1B, Kind.WRONG_READ);
         run.ok(read("r", 1)).has(Kind.G1B, Kind.WRONG_READ);
-        run.ok(list("x", 1, 2), read("r", 2)).isRight();
+        run.ok(list("x", 1, 2), read("r", 2)).isSerializable();
     }
 
     @Test
@@ -84,14 +84,14 @@ class TransactionCheckerTest {
                 .ok(append("x", 1), list("y", 2))
                 .ok(append("y", 2), list("x", 1))
                 .has(Kind.G1C, Kind.WRONG_READ);
-        new Run().ok(append("x", 1), list("y")).ok(append("y", 2), list("x", 1)).isRight();
+        new Run().ok(append("x", 1), list("y")).ok(append("y", 2), list("x", 1)).isSerializable();
     }
 
     @Test
     void a_lost_update_is_g_single_on_a_register() {
         Run run = new Run().ok(read("r", null), write("r", 1));
         run.ok(read("r", null), write("r", 2)).has(Kind.G_SINGLE, Kind.WRONG_READ);
-        run.ok(read("r", 1), write("r", 2)).isRight();
+        run.ok(read("r", 1), write("r", 2)).isSerializable();
     }
 
     @Test
@@ -99,7 +99,7 @@ class TransactionCheckerTest {
         Run run = new Run().ok(append("x", 1), append("y", 1));
         run.ok(list("x", 1), list("y")).has(Kind.G_SINGLE, Kind.WRONG_READ);
         run.ok(append("y", 2), list("x", 1)).ok(list("y", 2)).has(Kind.G1C, Kind.WRONG_READ);
-        run.ok(list("x", 1), list("y", 1)).isRight();
+        run.ok(list("x", 1), list("y", 1)).isSerializable();
     }
 
     @Test
@@ -108,7 +108,7 @@ class TransactionCheckerTest {
         run.ok(list("x", 2, 1)).has(Kind.INCOMPATIBLE_ORDER, Kind.WRONG_READ);
         run.ok(list("x", 1, 2, 3)).has(Kind.NEVER_WRITTEN, Kind.NEVER_WRITTEN);
         run.ok(list("x", 1, 2, 1)).has(Kind.DUPLICATE, Kind.WRONG_READ);
-        run.ok(list("x", 1, 2)).isRight();
+        run.ok(list("x", 1, 2)).isSerializable();
     }
 
     @Test
@@ -116,7 +116,7 @@ class TransactionCheckerTest {
         new Run().ok(append("x", 1), list("x")).has(Kind.OWN_WRITES, Kind.OWN_WRITES);
         new Run().ok(write("r", 1), read("r", null)).has(Kind.OWN_WRITES, Kind.OWN_WRITES);
         new Run().ok(list("x", 1), append("x", 1)).has(Kind.OWN_WRITES, Kind.WRONG_READ);
-        new Run().ok(append("x", 1), list("x", 1), write("r", 1), read("r", 1)).isRight();
+        new Run().ok(append("x", 1), list("x", 1), write("r", 1), read("r", 1)).isSerializable();
     }
 
     @Test
@@ -148,12 +148,12 @@ class TransactionCheckerTest {
     @Test
     void a_transaction_of_unknown_outcome_counts_as_committed_only_if_one_of_its_writes_was_read() {
         Run run = new Run().then(UNKNOWN, append("x", 1), append("y", 1));
-        run.ok(list("x"), list("y")).ok(list("x"), list("y")).isRight();
-        run.ok(list("x", 1), list("y", 1)).isRight();
+        run.ok(list("x"), list("y")).ok(list("x"), list("y")).isSerializable();
+        run.ok(list("x", 1), list("y", 1)).isSerializable();
         run.ok(list("x", 1), list("y")).has(Kind.G_SINGLE, Kind.WRONG_READ);
 
         Run second = run.then(UNKNOWN, list("x", 1), append("z", 1));
-        second.ok(list("z"), list("y")).isRight();
+        second.ok(list("z"), list("y")).isSerializable();
         second.ok(list("z", 1), list("y")).has(Kind.G_SINGLE, Kind.WRONG_READ);
     }
 
@@ -161,14 +161,14 @@ class TransactionCheckerTest {
     void a_register_is_not_absent_between_a_write_and_its_deletion() {
         Run run = new Run().ok(write("r", 1));
         run.ok(read("r", null)).ok(write("r", null)).has(Kind.G_SINGLE, Kind.WRONG_READ);
-        run.ok(write("r", null)).ok(read("r", null)).isRight();
+        run.ok(write("r", null)).ok(read("r", null)).isSerializable();
     }
 
     @Test
     void a_deletion_of_unknown_outcome_explains_an_absence_and_then_counts_in_the_replay() {
         Run run = new Run().ok(write("r", 1)).then(UNKNOWN, write("r", null), write("s", 2));
-        run.ok(read("r", 1), read("s", null)).isRight();
-        run.ok(read("r", null)).isRight();
+        run.ok(read("r", 1), read("s", null)).isSerializable();
+        run.ok(read("r", null)).isSerializable();
         assertThat(byTimestamps(run.ok(read("r", null), read("s", null)).history(), Order.ANY))
                 .isPresent();
     }
@@ -207,7 +207,7 @@ class TransactionCheckerTest {
     @Test
     void a_key_used_as_both_list_and_register_and_an_end_before_the_begin_are_rejected() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new Run().ok(append("x", 1)).ok(read("x", 1)).isRight())
+                .isThrownBy(() -> new Run().ok(append("x", 1)).ok(read("x", 1)).isSerializable())
                 .withMessageContainingAll("x is used as a list and as a register", "T1 = ");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> at(1, 5, 4, 0, list("x")))
@@ -216,7 +216,7 @@ class TransactionCheckerTest {
 
     @Test
     void an_empty_history_and_an_empty_transaction_are_serializable() {
-        new Run().isRight();
+        new Run().isSerializable();
         assertThat(both(List.of(unstamped(COMMITTED)), Order.REAL_TIME)).allMatch(Optional::isEmpty);
     }
 
@@ -248,7 +248,7 @@ class TransactionCheckerTest {
                     .contains(inReplay);
         }
 
-        void isRight() {
+        void isSerializable() {
             assertThat(both(history, Order.REAL_TIME)).allMatch(Optional::isEmpty);
         }
     }

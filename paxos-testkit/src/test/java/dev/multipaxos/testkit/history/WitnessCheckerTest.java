@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 class WitnessCheckerTest {
 
     private final LogWitness log = new LogWitness();
-    private final Scene<Integer, Integer> counter = new Scene<>();
-    private final Scene<Command<String, Integer>, Optional<Integer>> map = new Scene<>();
+    private final HistoryBuilder<Integer, Integer> counter = new HistoryBuilder<>();
+    private final HistoryBuilder<Command<String, Integer>, Optional<Integer>> map = new HistoryBuilder<>();
 
     private List<String> ofCounter() {
         return new WitnessChecker<>(COUNTER).violations(counter.history(), log);

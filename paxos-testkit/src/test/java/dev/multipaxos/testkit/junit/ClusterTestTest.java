@@ -26,7 +26,7 @@ import org.junit.platform.testkit.engine.Event;
 class ClusterTestTest {
 
     /** Sample tests, which the tests below run. */
-    static class Written {
+    static class SampleTests {
         @ClusterTest(seeds = 4, first = 100, events = 500)
         void right(ClusterSimulation cluster) {
             assertThat(cluster.run(new Sums(false)).seed()).isEqualTo(cluster.seed());
@@ -99,7 +99,7 @@ class ClusterTestTest {
 
     @Test
     void each_seed_runs_as_a_test_named_after_the_seed() {
-        EngineExecutionResults results = run(Written.class, "right", Map.of());
+        EngineExecutionResults results = run(SampleTests.class, "right", Map.of());
 
         assertThat(seeds(results)).containsExactly("seed 100", "seed 101", "seed 102", "seed 103");
         assertThat(failures(results)).isEmpty();
@@ -107,7 +107,7 @@ class ClusterTestTest {
 
     @Test
     void a_failure_is_one_line_with_its_seed_and_a_replay_command_that_reproduces_it() {
-        EngineExecutionResults results = run(Written.class, "superstitious", Map.of());
+        EngineExecutionResults results = run(SampleTests.class, "superstitious", Map.of());
 
         Throwable first = failures(results).get(0);
         Matcher line = Pattern.compile("seed=(\\d+) .*event=\\d+: apply must not throw: slot \\d+, 13: node \\d.* threw"
@@ -119,7 +119,8 @@ class ClusterTestTest {
         assertThat(line.group(2)).isEqualTo(line.group(1)).isEqualTo(line.group(3));
         assertThat(first).isInstanceOf(AssertionError.class).hasRootCauseMessage("thirteen,\n and more");
 
-        EngineExecutionResults again = run(Written.class, "superstitious", Map.of(ClusterTestPlan.SEED, line.group(2)));
+        EngineExecutionResults again =
+                run(SampleTests.class, "superstitious", Map.of(ClusterTestPlan.SEED, line.group(2)));
         assertThat(seeds(again)).containsExactly("seed " + line.group(1));
         assertThat(failures(again))
                 .singleElement()
@@ -128,7 +129,7 @@ class ClusterTestTest {
 
     @Test
     void no_more_seeds_run_after_the_maximum_number_of_failures() {
-        EngineExecutionResults results = run(Written.class, "superstitious", Map.of());
+        EngineExecutionResults results = run(SampleTests.class, "superstitious", Map.of());
 
         assertThat(failures(results)).hasSize(2);
         assertThat(thrown(results.testEvents()
@@ -140,9 +141,10 @@ class ClusterTestTest {
 
     @Test
     void properties_select_the_seeds_and_the_number_of_events() {
-        assertThat(seeds(run(Written.class, "right", Map.of(ClusterTestPlan.SEEDS, "2", ClusterTestPlan.FIRST, "9"))))
+        assertThat(seeds(run(
+                        SampleTests.class, "right", Map.of(ClusterTestPlan.SEEDS, "2", ClusterTestPlan.FIRST, "9"))))
                 .containsExactly("seed 9", "seed 10");
-        assertThat(failures(run(Written.class, "superstitious", Map.of(ClusterTestPlan.EVENTS, "3000"))))
+        assertThat(failures(run(SampleTests.class, "superstitious", Map.of(ClusterTestPlan.EVENTS, "3000"))))
                 .allSatisfy(failure -> assertThat(failure)
                         .hasMessageEndingWith(", events = 3000)")
                         .hasMessageContaining(" -Dmultipaxos.simulation.events=3000, or "));
@@ -152,13 +154,13 @@ class ClusterTestTest {
     void fresh_seeds_differ_between_runs() {
         Map<String, String> fresh = Map.of(ClusterTestPlan.FIRST, ClusterTestPlan.FRESH);
 
-        List<String> once = seeds(run(Written.class, "right", fresh));
-        assertThat(once).hasSize(4).doesNotContainAnyElementsOf(seeds(run(Written.class, "right", fresh)));
+        List<String> once = seeds(run(SampleTests.class, "right", fresh));
+        assertThat(once).hasSize(4).doesNotContainAnyElementsOf(seeds(run(SampleTests.class, "right", fresh)));
     }
 
     @Test
     void the_annotation_can_name_the_seeds_to_replay() {
-        assertThat(seeds(run(Written.class, "replayed", Map.of()))).containsExactly("seed 7", "seed 5");
+        assertThat(seeds(run(SampleTests.class, "replayed", Map.of()))).containsExactly("seed 7", "seed 5");
     }
 
     @Test
@@ -168,14 +170,14 @@ class ClusterTestTest {
 
     @Test
     void a_test_that_does_not_run_its_cluster_fails() {
-        assertThat(failures(run(Written.class, "empty", Map.of())))
+        assertThat(failures(run(SampleTests.class, "empty", Map.of())))
                 .singleElement()
                 .satisfies(failure -> assertThat(failure).hasMessageContaining("the test has shown nothing"));
     }
 
     @Test
     void all_invalid_numbers_are_reported_together() {
-        assertThat(failures(run(Written.class, "wrong", Map.of(ClusterTestPlan.SEED, "many"))))
+        assertThat(failures(run(SampleTests.class, "wrong", Map.of(ClusterTestPlan.SEED, "many"))))
                 .singleElement()
                 .satisfies(failure -> assertThat(failure)
                         .hasMessageContaining("seed must be a number, not 'many'")
@@ -185,8 +187,8 @@ class ClusterTestTest {
 
     @Test
     void a_replay_prints_the_random_configuration_and_the_last_events() {
-        ByteArrayOutputStream said = new ByteArrayOutputStream();
-        PrintStream out = new PrintStream(said, true, StandardCharsets.UTF_8);
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
 
         assertThatThrownBy(() -> {
                     for (long seed = 1; seed <= 20; seed++) {
@@ -195,7 +197,7 @@ class ClusterTestTest {
                 })
                 .isInstanceOf(Violation.class);
 
-        List<String> lines = said.toString(StandardCharsets.UTF_8).lines().toList();
+        List<String> lines = printed.toString(StandardCharsets.UTF_8).lines().toList();
         assertThat(lines.get(0)).startsWith("seed=1 drew ");
         assertThat(lines).hasSizeGreaterThan(20);
     }
@@ -207,23 +209,23 @@ class ClusterTestTest {
                 .as("crashes, of which only the final one is expected")
                 .isLessThanOrEqualTo(1);
 
-        ByteArrayOutputStream said = new ByteArrayOutputStream();
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
         for (long seed = 1; seed <= 20; seed++) {
-            new ClusterSimulation(seed, 1, new PrintStream(said, true, StandardCharsets.UTF_8))
+            new ClusterSimulation(seed, 1, new PrintStream(printed, true, StandardCharsets.UTF_8))
                     .nodes(5, 5)
                     .faults(Fault.LOSS, Fault.KILL, Fault.PAUSE)
                     .without(Fault.KILL)
                     .run(new Sums(false));
         }
-        assertThat(said.toString(StandardCharsets.UTF_8))
+        assertThat(printed.toString(StandardCharsets.UTF_8))
                 .contains("voters=5", "LOSS", "PAUSE")
                 .doesNotContain("KILL", "POWER", "voters=3");
 
         SimulationConfig config = SimulationConfig.parse("nodes=2..2,faults=DRIFT");
-        said.reset();
-        new ClusterSimulation(1, 1, new PrintStream(said, true, StandardCharsets.UTF_8))
+        printed.reset();
+        new ClusterSimulation(1, 1, new PrintStream(printed, true, StandardCharsets.UTF_8))
                 .config(config)
                 .run(new Sums(false));
-        assertThat(said.toString(StandardCharsets.UTF_8)).contains("voters=2");
+        assertThat(printed.toString(StandardCharsets.UTF_8)).contains("voters=2");
     }
 }

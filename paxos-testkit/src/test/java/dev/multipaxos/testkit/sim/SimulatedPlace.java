@@ -16,7 +16,7 @@ final class SimulatedPlace implements StoragePlace {
 
     @Override
     public DurableStorage storage() {
-        return FileStorage.on(TakingTurns.on(disk), Runnable::run, random::nextLong)
+        return FileStorage.on(SynchronizedDisk.on(disk), Runnable::run, random::nextLong)
                 .withSegmentBytes(256 * 1024);
     }
 

@@ -73,10 +73,10 @@ class SimulationConfigTest {
                 "skip=1..2..3         | skip: '2..3' is no number",
                 "commands=-1          | commands: '-1' is no number"
             })
-    void an_invalid_configuration_is_rejected_with_the_valid_options(String text, String said) {
+    void an_invalid_configuration_is_rejected_with_the_valid_options(String text, String expectedMessage) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> SimulationConfig.parse(text))
-                .withMessageStartingWith(said);
+                .withMessageStartingWith(expectedMessage);
     }
 
     @Test

@@ -12,7 +12,7 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.FileStorage;
-import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.stored.RecordCodec;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ class WitnessedSnapshotTest {
 
     private final SimulatedDisk disk = new SimulatedDisk("disk");
     private final DurableFacts facts = new DurableFacts(1);
-    private final Witness witness = new Witness(
+    private final InvariantChecker invariantChecker = new InvariantChecker(
             Configuration.majority(1, 2, 3),
             1,
             3,
@@ -35,14 +35,14 @@ class WitnessedSnapshotTest {
             new Load<>(new Registers(), 0, new SplittableRandom(1), () -> 0),
             new Observer(3));
     private final SplittableRandom ids = new SplittableRandom(2);
-    private @Nullable SnapshotStore unwitnessed; // The unchecked snapshot store of the last start.
+    private @Nullable SnapshotStore uncheckedSnapshots; // The unchecked snapshot store of the last start.
 
     @Test
     void recording_an_installed_snapshot_before_it_is_durable_is_a_violation() throws StorageException {
         DurableStorage storage = start();
         storage.replay(NOTHING);
 
-        assertThatThrownBy(() -> sayInstalled(storage))
+        assertThatThrownBy(() -> appendInstalled(storage))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageStartingWith("durable before said: node 1 writes that a snapshot of slot 5 is installed")
                 .hasMessageEndingWith("none");
@@ -69,7 +69,7 @@ class WitnessedSnapshotTest {
         storage.replay(NOTHING);
         disk.loseNextWrite(random, false);
         makeSnapshot();
-        sayInstalled(storage);
+        appendInstalled(storage);
         disk.losePowerIn(0);
         assertThatThrownBy(storage::sync).hasStackTraceContaining("PowerLost");
         disk.release();
@@ -79,12 +79,12 @@ class WitnessedSnapshotTest {
         assertThatThrownBy(() -> restarted.snapshots().latest(GROUP)).hasMessageContaining("DAMAGED");
         restarted.replay(NOTHING);
 
-        if (facts.keptUnforced() > 0) {
-            sayInstalled(restarted); // The record is appended again, as before a truncation.
+        if (facts.keptUnsynced() > 0) {
+            appendInstalled(restarted); // The record is appended again, as before a truncation.
         } else {
-            assertThatThrownBy(() -> sayInstalled(restarted)).hasMessageStartingWith("durable before said");
+            assertThatThrownBy(() -> appendInstalled(restarted)).hasMessageStartingWith("durable before said");
         }
-        return facts.keptUnforced();
+        return facts.keptUnsynced();
     }
 
     @Test
@@ -117,16 +117,16 @@ class WitnessedSnapshotTest {
 
     private DurableStorage start() throws StorageException {
         DurableStorage files = FileStorage.on(disk, task -> {}, ids::nextLong).withSegmentBytes(256 * 1024);
-        DurableStorage storage = new WitnessedStorage(
-                files, facts, witness, where -> {}, () -> disk.isDamaged() || disk.hasFailedToRead(), false);
+        DurableStorage storage = new ObservedStorage(
+                files, facts, invariantChecker, where -> {}, () -> disk.isDamaged() || disk.hasFailedToRead(), false);
         storage.open(1, FOUNDING);
-        unwitnessed = files.snapshots();
+        uncheckedSnapshots = files.snapshots();
         return storage;
     }
 
     /** Stores a snapshot as if it came from another member. Its content is not checked. */
     private void makeSnapshot() throws StorageException {
-        try (SnapshotStore.Writer writer = requireNonNull(unwitnessed).create(GROUP, SLOT)) {
+        try (SnapshotStore.Writer writer = requireNonNull(uncheckedSnapshots).create(GROUP, SLOT)) {
             writer.write(CONTENT, 0, CONTENT.length);
             SnapshotStore.Id id = writer.commit();
             facts.snapshots().commits(id, Bytes.wrap(CONTENT));
@@ -134,7 +134,7 @@ class WitnessedSnapshotTest {
         }
     }
 
-    private static void sayInstalled(DurableStorage storage) throws StorageException {
+    private static void appendInstalled(DurableStorage storage) throws StorageException {
         Record installed = new Record.Installed(SLOT);
         storage.append(
                 GROUP,

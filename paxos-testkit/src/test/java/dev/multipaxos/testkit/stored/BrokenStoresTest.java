@@ -18,7 +18,7 @@ class BrokenStoresTest {
 
     private static final int SEEDS = 50;
     private static final long EVENTS = 3_000;
-    private static final String WHO =
+    private static final String SUBJECT =
             "store: (node \\d( in its life \\d+)?( \\(.*?\\))?|a copy that belongs to no node): ";
 
     private static String caught(Function<Place, Tally> machines) {
@@ -46,7 +46,7 @@ class BrokenStoresTest {
 
     @Test
     void a_store_that_drops_the_entries_of_the_library_is_caught() {
-        assertThat(caught(Forgetful::new)).matches(WHO + "`open` returned \\d+, and .* missing.*");
+        assertThat(caught(Forgetful::new)).matches(SUBJECT + "`open` returned \\d+, and .* missing.*");
     }
 
     /** Commits each command in a transaction of its own, separately from the slot number. */
@@ -83,7 +83,7 @@ class BrokenStoresTest {
     @Test
     void a_store_that_reports_an_uncommitted_slot_as_durable_is_caught() {
         assertThat(caught(Optimistic::new))
-                .matches(WHO
+                .matches(SUBJECT
                         + "`open` returned (\\d+|LOST), but `durableSlot` had said that slot \\d+ cannot be lost .*");
     }
 
@@ -132,7 +132,7 @@ class BrokenStoresTest {
 
     @Test
     void old_entries_that_outlive_an_installed_snapshot_are_found_when_the_store_is_opened() {
-        assertThat(caught(Hoarding::new)).matches(WHO + "`open` returned \\d+, and .* that had been removed.*");
+        assertThat(caught(Hoarding::new)).matches(SUBJECT + "`open` returned \\d+, and .* that had been removed.*");
     }
 
     /** Commits the deletion of the old state before it installs the new state. */
@@ -152,7 +152,7 @@ class BrokenStoresTest {
 
     @Test
     void an_install_that_a_power_loss_leaves_half_done_is_caught() {
-        assertThat(caught(Careless::new)).matches(WHO + "`open` returned \\d+, and .* missing.*");
+        assertThat(caught(Careless::new)).matches(SUBJECT + "`open` returned \\d+, and .* missing.*");
     }
 
     /** Does not commit an installed snapshot until the next transaction. */

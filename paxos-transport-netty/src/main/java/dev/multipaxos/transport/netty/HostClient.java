@@ -6,8 +6,17 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.ReadTerms;
+import dev.multipaxos.transport.netty.client.Callbacks;
+import dev.multipaxos.transport.netty.client.ClientCall;
+import dev.multipaxos.transport.netty.client.ClientRequestBudget;
+import dev.multipaxos.transport.netty.client.ClientSettings;
+import dev.multipaxos.transport.netty.client.ClientThread;
+import dev.multipaxos.transport.netty.client.routing.ClientRuntime;
+import dev.multipaxos.transport.netty.client.routing.HostClientRuntime;
+import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.transport.netty.io.Resolver;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.client.ReadTerms;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;
@@ -39,7 +48,7 @@ public final class HostClient implements AutoCloseable {
 
     private final Duration callDeadline;
     private final int payloadBytesMax;
-    private final CallRoom room;
+    private final ClientRequestBudget budget;
     private final Callbacks callbacks;
     private final HostClientRuntime runtime;
     private final ClientThread thread;
@@ -54,10 +63,10 @@ public final class HostClient implements AutoCloseable {
             boolean nativeEpoll) {
         callDeadline = deadline;
         payloadBytesMax = valueBytesMax;
-        room = new CallRoom(callsMax, bytesMax);
+        budget = new ClientRequestBudget(callsMax, bytesMax);
         EventLoops loops = new EventLoops(1, nativeEpoll, "paxos-client", Level.DEBUG);
         Resolver resolver = new Resolver("paxos-client-resolver");
-        callbacks = new Callbacks(loops.next(), room::isTaken, this::expire);
+        callbacks = new Callbacks(loops.next(), budget::hasPending, this::expire);
         // A pending call may be queued again before its first copy is written.
         long outboundBytesMax = 2 * bytesMax + settings.frameBytesMax();
         runtime = new HostClientRuntime(settings, loops, callbacks, resolver, outboundBytesMax);
@@ -230,13 +239,13 @@ public final class HostClient implements AutoCloseable {
                         + " bytes; this client sends at most " + payloadBytesMax + " (HostClient.Builder.valueBytes)");
             } else if (thread.isClosed()) {
                 return CompletableFuture.failedFuture(ClientRuntime.closedException(false));
-            } else if (!room.enter(payload.length())) {
+            } else if (!budget.enter(payload.length())) {
                 return CompletableFuture.failedFuture(
-                        new PaxosException.Overloaded("this client has reached its limit: " + room
+                        new PaxosException.Overloaded("this client has reached its limit: " + budget
                                 + " (HostClient.Builder.inFlight); the call was not sent, try again later"));
             }
             ClientCall<R> call = new ClientCall<>(
-                    terms, null, 0, payload, PaxosClient.deadlineNanos(deadline), answers, room, callbacks);
+                    terms, null, 0, payload, PaxosClient.deadlineNanos(deadline), answers, budget, callbacks);
             submitted.add(new Submitted(name, (ClientCall<Object>) call, isNear));
             thread.wake();
             return call;
@@ -247,8 +256,8 @@ public final class HostClient implements AutoCloseable {
     public static final class Builder {
 
         /** Supplies the defaults and the validation. Its codecs are unused. */
-        private final PaxosClient.Builder<?, ?> told =
-                PaxosClient.builder(Codec.int64(), Codec.int64()).group(FoundingRecord.CATALOG);
+        private final PaxosClient.Builder<?, ?> delegate =
+                PaxosClient.builder(Codec.int64(), Codec.int64()).group(BootstrapConfig.CATALOG);
 
         private Builder() {}
 
@@ -259,7 +268,7 @@ public final class HostClient implements AutoCloseable {
          * @return this
          */
         public Builder servers(String... servers) {
-            told.servers(servers);
+            delegate.servers(servers);
             return this;
         }
 
@@ -270,7 +279,7 @@ public final class HostClient implements AutoCloseable {
          * @return this
          */
         public Builder deadline(Duration deadline) {
-            told.deadline(deadline);
+            delegate.deadline(deadline);
             return this;
         }
 
@@ -282,7 +291,7 @@ public final class HostClient implements AutoCloseable {
          * @return this
          */
         public Builder retryInterval(Duration retryInterval) {
-            told.retryInterval(retryInterval);
+            delegate.retryInterval(retryInterval);
             return this;
         }
 
@@ -293,7 +302,7 @@ public final class HostClient implements AutoCloseable {
          * @return this
          */
         public Builder connectDeadline(Duration connectDeadline) {
-            told.connectDeadline(connectDeadline);
+            delegate.connectDeadline(connectDeadline);
             return this;
         }
 
@@ -306,7 +315,7 @@ public final class HostClient implements AutoCloseable {
          * @return this
          */
         public Builder inFlight(int calls, long bytes) {
-            told.inFlight(calls, bytes);
+            delegate.inFlight(calls, bytes);
             return this;
         }
 
@@ -318,7 +327,7 @@ public final class HostClient implements AutoCloseable {
          * @return this
          */
         public Builder valueBytes(int valueBytes) {
-            told.valueBytes(valueBytes);
+            delegate.valueBytes(valueBytes);
             return this;
         }
 
@@ -330,7 +339,7 @@ public final class HostClient implements AutoCloseable {
          * @return this
          */
         public Builder frameBytes(int frameBytes) {
-            told.frameBytes(frameBytes);
+            delegate.frameBytes(frameBytes);
             return this;
         }
 
@@ -341,7 +350,7 @@ public final class HostClient implements AutoCloseable {
          * @return this
          */
         public Builder nativeEpoll(boolean nativeEpoll) {
-            told.nativeEpoll(nativeEpoll);
+            delegate.nativeEpoll(nativeEpoll);
             return this;
         }
 
@@ -352,7 +361,7 @@ public final class HostClient implements AutoCloseable {
          * @return this
          */
         public Builder tls(Tls tls) {
-            told.tls(tls);
+            delegate.tls(tls);
             return this;
         }
 
@@ -365,7 +374,7 @@ public final class HostClient implements AutoCloseable {
          * @return this
          */
         public Builder sessionIdle(Duration sessionIdle) {
-            told.keepAliveInterval(Objects.requireNonNull(sessionIdle, "sessionIdle"));
+            delegate.keepAliveInterval(Objects.requireNonNull(sessionIdle, "sessionIdle"));
             return this;
         }
 
@@ -376,7 +385,7 @@ public final class HostClient implements AutoCloseable {
          * @throws PaxosException.InvalidConfiguration if any setting is invalid; the message lists all problems
          */
         public HostClient start() {
-            return told.startForHosts();
+            return delegate.startForHosts();
         }
     }
 }

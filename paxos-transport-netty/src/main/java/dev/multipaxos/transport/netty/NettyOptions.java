@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.transport.netty.io.Frame;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,11 +4,24 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.HelloCodec;
+import dev.multipaxos.transport.netty.io.Frame;
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.io.NettyVersion;
+import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.transport.netty.server.AcceptedConnection;
+import dev.multipaxos.transport.netty.server.InboundConnections;
+import dev.multipaxos.transport.netty.server.OneShotRequest;
+import dev.multipaxos.transport.netty.server.Peer;
+import dev.multipaxos.transport.netty.server.PeerLink;
+import dev.multipaxos.transport.netty.server.RateLimitedWarnings;
+import dev.multipaxos.transport.netty.server.TransportState;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.ReconnectProbe;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,9 +60,10 @@ public final class NettyTransport implements Transport {
     private final NettyOptions options;
     private final @Nullable Tls tls;
     private final @Nullable Authorizer authorizer; // null if clients are unrestricted
-    private final Complaints complaints = new Complaints(LOG);
+    private final RateLimitedWarnings rateLimitedWarnings = new RateLimitedWarnings(LOG);
     private final ConcurrentHashMap<Integer, Peer> peers = new ConcurrentHashMap<>();
-    private final Set<Question> questions = ConcurrentHashMap.newKeySet(); // pending; additions hold `sending`
+    private final Set<OneShotRequest> pendingRequests =
+            ConcurrentHashMap.newKeySet(); // pending; additions hold `sending`
 
     /**
      * Guards the write queues and their list, so that a concurrent close leaks no buffer. It is uncontended in normal
@@ -62,7 +76,7 @@ public final class NettyTransport implements Transport {
     private boolean closed;
     private volatile @Nullable Certificates certificates; // null without TLS or until loaded; writes hold this lock
 
-    private volatile @Nullable Running running;
+    private volatile @Nullable TransportState transportState;
 
     private NettyTransport(NettyOptions options, @Nullable Tls tls, @Nullable Authorizer authorizer) {
         this.options = options;
@@ -144,17 +158,17 @@ public final class NettyTransport implements Transport {
         HostPort address = HostPort.parse(bind);
         checkLimits(frameBytesMax);
         synchronized (sending) {
-            if (closed || running != null) {
+            if (closed || transportState != null) {
                 throw new IllegalStateException("a transport can be started only once, and this one was "
                         + (closed ? "closed" : "started already") + ": create a new one");
             }
             this.frameBytesMax = frameBytesMax;
         }
         Certificates certificates = loadCertificates();
-        Accepted accepted = new Accepted(
-                options, receiver, frameBytesMax, complaints, certificates, authorizer, this::onPeerAdmitted);
-        Running started = Running.start(address, options, receiver, accepted, certificates);
-        running = started;
+        InboundConnections inboundConnections = new InboundConnections(
+                options, receiver, frameBytesMax, rateLimitedWarnings, certificates, authorizer, this::onPeerAdmitted);
+        TransportState started = TransportState.start(address, options, receiver, inboundConnections, certificates);
+        transportState = started;
         if (certificates != null) {
             certificates.checkPeersWith(
                     new ReconnectProbe(this::connectedPeers, (peer, done) -> probe(receiver, peer, done)));
@@ -215,8 +229,8 @@ public final class NettyTransport implements Transport {
         }
     }
 
-    private Running running() {
-        Running now = running;
+    private TransportState transportState() {
+        TransportState now = transportState;
         if (now == null) {
             throw notRunning();
         }
@@ -244,7 +258,7 @@ public final class NettyTransport implements Transport {
     @Override
     public void connect(int node, String address) {
         HostPort remote = HostPort.parseRemote(address);
-        PeerLink.Shared shared = running().links();
+        PeerLink.Shared shared = transportState().links();
         peers.compute(node, (id, known) -> {
             if (known != null) {
                 known.moveTo(remote);
@@ -257,7 +271,7 @@ public final class NettyTransport implements Transport {
 
     @Override
     public void disconnect(int node) {
-        if (running != null) {
+        if (transportState != null) {
             peers.computeIfPresent(node, (id, peer) -> {
                 peer.end();
                 synchronized (sending) {
@@ -284,14 +298,15 @@ public final class NettyTransport implements Transport {
     @Override
     public void ask(String address, Bytes hello, Bytes question, Answer answer) {
         HostPort remote = HostPort.parseRemote(address);
-        PeerLink.Shared shared = running().links();
+        PeerLink.Shared shared = transportState().links();
         checkFrame(question, Bytes.EMPTY);
-        Question asked = new Question(shared, remote, hello, question, frameBytesMax, answer, questions::remove);
+        OneShotRequest asked =
+                new OneShotRequest(shared, remote, hello, question, frameBytesMax, answer, pendingRequests::remove);
         synchronized (sending) {
             if (closed) {
                 throw notRunning();
             }
-            questions.add(asked);
+            pendingRequests.add(asked);
             asked.ask();
         }
     }
@@ -344,10 +359,10 @@ public final class NettyTransport implements Transport {
         synchronized (sending) {
             WriteQueue.Offer offer = offer(writeQueue, head, body);
             if (offer == WriteQueue.Offer.FULL) {
-                running().accepted().forgetClient(connection);
+                transportState().inboundConnections().forgetClient(connection);
                 writeQueue.discard();
                 client.drop();
-                client.complain("client " + client.remote() + " reads too slowly: " + writeQueue.queuedBytes()
+                client.logWarning("client " + client.remote() + " reads too slowly: " + writeQueue.queuedBytes()
                         + " bytes are queued for it (option clientOutboundBytesMax); closed");
             }
             return offer == WriteQueue.Offer.QUEUED;
@@ -375,14 +390,15 @@ public final class NettyTransport implements Transport {
     }
 
     private @Nullable AcceptedConnection client(long connection) {
-        Running now = running;
-        return now == null ? null : now.accepted().client(connection);
+        TransportState now = transportState;
+        return now == null ? null : now.inboundConnections().client(connection);
     }
 
     @Override
     public void closeClient(long connection) {
-        Running now = running;
-        AcceptedConnection client = now == null ? null : now.accepted().forgetClient(connection);
+        TransportState now = transportState;
+        AcceptedConnection client =
+                now == null ? null : now.inboundConnections().forgetClient(connection);
         if (client != null) {
             synchronized (sending) {
                 client.writeQueue().flush();
@@ -404,7 +420,7 @@ public final class NettyTransport implements Transport {
     /** {@inheritDoc} This transport offers its first I/O thread if {@link NettyOptions#sharesThread} is set. */
     @Override
     public @Nullable Host host() {
-        return options.sharesThread() ? running().loops().host() : null;
+        return options.sharesThread() ? transportState().loops().host() : null;
     }
 
     /**
@@ -414,7 +430,7 @@ public final class NettyTransport implements Transport {
      */
     @Override
     public void close() {
-        Running now = running;
+        TransportState now = transportState;
         if (now != null) {
             now.loops().checkOutside(); // Check before locking: another closing thread may be waiting for this one.
         }
@@ -422,7 +438,7 @@ public final class NettyTransport implements Transport {
     }
 
     private synchronized void closeOutside() {
-        Running now = running;
+        TransportState now = transportState;
         synchronized (sending) {
             flush();
             closed = true;
@@ -430,9 +446,9 @@ public final class NettyTransport implements Transport {
         if (now != null) {
             now.listening().close().awaitUninterruptibly();
             peers.values().forEach(Peer::close);
-            questions.forEach(Question::close);
+            pendingRequests.forEach(OneShotRequest::close);
             now.close();
-            running = null;
+            transportState = null;
         }
     }
 }

@@ -11,7 +11,22 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.Timing;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.ReadTerms;
+import dev.multipaxos.transport.netty.client.Callbacks;
+import dev.multipaxos.transport.netty.client.ClientCall;
+import dev.multipaxos.transport.netty.client.ClientChange;
+import dev.multipaxos.transport.netty.client.ClientRequestBudget;
+import dev.multipaxos.transport.netty.client.ClientSettings;
+import dev.multipaxos.transport.netty.client.ClientThread;
+import dev.multipaxos.transport.netty.client.ClientWatch;
+import dev.multipaxos.transport.netty.client.ListCall;
+import dev.multipaxos.transport.netty.client.MembersCall;
+import dev.multipaxos.transport.netty.client.SubmitFrames;
+import dev.multipaxos.transport.netty.client.routing.ClientRuntime;
+import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.io.Resolver;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.wire.client.ReadTerms;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,23 +77,23 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     private final Codec<R> answers;
     private final Duration deadline;
     private final int payloadBytesMax;
-    private final CallRoom room;
+    private final ClientRequestBudget budget;
     private final Callbacks callbacks;
     private final ClientThread thread;
     private final ClientRuntime<R> runtime;
 
     private final ConcurrentLinkedQueue<ClientCall<R>> submitted = new ConcurrentLinkedQueue<>();
-    private final ConcurrentLinkedQueue<MembersCall<?>> ofMembers = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<MembersCall<?>> membershipCalls = new ConcurrentLinkedQueue<>();
 
     private PaxosClient(Builder<C, R> builder, ClientSettings settings) {
         commands = builder.commands;
         answers = builder.answers;
         deadline = builder.deadline;
         payloadBytesMax = builder.valueBytesMax;
-        room = new CallRoom(builder.callsMax, builder.bytesMax);
+        budget = new ClientRequestBudget(builder.callsMax, builder.bytesMax);
         EventLoops loops = new EventLoops(1, builder.nativeEpoll, "paxos-client", Level.DEBUG);
         Resolver resolver = new Resolver("paxos-client-resolver");
-        callbacks = new Callbacks(loops.next(), room::isTaken, this::expire);
+        callbacks = new Callbacks(loops.next(), budget::hasPending, this::expire);
         // The limit is doubled because a pending call may be queued again before its first copy is written.
         runtime =
                 new ClientRuntime<>(settings, loops, callbacks, resolver, 2 * builder.bytesMax + builder.frameBytesMax);
@@ -227,10 +242,10 @@ public final class PaxosClient<C, R> implements AutoCloseable {
             @Override
             public @Nullable ClientCall<R> make(Bookmark seen, long known) {
                 ReadTerms terms = ReadTerms.of(Consistency.QUORUM.name(), seen.slot(), 0);
-                return thread.isClosed() || !room.enter(payload.length())
+                return thread.isClosed() || !budget.enter(payload.length())
                         ? null
                         : new ClientCall<>(
-                                terms, seen, known, payload, deadlineNanos(DEADLINE_MAX), answers, room, callbacks);
+                                terms, seen, known, payload, deadlineNanos(DEADLINE_MAX), answers, budget, callbacks);
             }
 
             @Override
@@ -261,11 +276,11 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         if (thread.isClosed()) {
             return CompletableFuture.failedFuture(ClientRuntime.closedException(false));
         }
-        if (!room.enter(payload.length())) {
+        if (!budget.enter(payload.length())) {
             return CompletableFuture.failedFuture(overloaded());
         }
         ClientCall<R> call =
-                new ClientCall<>(terms, bookmark, 0, payload, deadlineNanos(callDeadline), answers, room, callbacks);
+                new ClientCall<>(terms, bookmark, 0, payload, deadlineNanos(callDeadline), answers, budget, callbacks);
         submit(call);
         return call;
     }
@@ -289,7 +304,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
 
     private MembershipChange change(Members.Request request) {
         long id = request.id() == 0 ? ThreadLocalRandom.current().nextLong() | 1 : request.id();
-        ClientChange change = new ClientChange(request, id, deadlineNanos(request.deadline()), room, callbacks);
+        ClientChange change = new ClientChange(request, id, deadlineNanos(request.deadline()), budget, callbacks);
         submit(change);
         return change;
     }
@@ -305,7 +320,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
      */
     public CompletableFuture<MemberList> listMembers() {
         long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-        ListCall call = new ListCall(id, deadlineNanos(deadline), room, callbacks);
+        ListCall call = new ListCall(id, deadlineNanos(deadline), budget, callbacks);
         submit(call);
         return call.future();
     }
@@ -313,10 +328,10 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     private void submit(MembersCall<?> call) {
         if (thread.isClosed()) {
             call.future().completeExceptionally(ClientRuntime.closedException(false));
-        } else if (!room.enter(0)) {
+        } else if (!budget.enter(0)) {
             call.future().completeExceptionally(overloaded());
         } else {
-            ofMembers.add(call);
+            membershipCalls.add(call);
             thread.wake();
         }
     }
@@ -327,7 +342,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     private PaxosException overloaded() {
-        return new PaxosException.Overloaded("this client has reached its limit: " + room
+        return new PaxosException.Overloaded("this client has reached its limit: " + budget
                 + " (PaxosClient.Builder.inFlight); the call was not sent, try again later");
     }
 
@@ -335,7 +350,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         for (ClientCall<R> call = submitted.poll(); call != null; call = submitted.poll()) {
             runtime.add(call);
         }
-        for (MembersCall<?> call = ofMembers.poll(); call != null; call = ofMembers.poll()) {
+        for (MembersCall<?> call = membershipCalls.poll(); call != null; call = membershipCalls.poll()) {
             runtime.add(call);
         }
     }
@@ -348,7 +363,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         for (ClientCall<R> call = submitted.poll(); call != null; call = submitted.poll()) {
             call.fail(ClientRuntime.closedException(false));
         }
-        for (MembersCall<?> call = ofMembers.poll(); call != null; call = ofMembers.poll()) {
+        for (MembersCall<?> call = membershipCalls.poll(); call != null; call = membershipCalls.poll()) {
             call.fail(ClientRuntime.closedException(false));
         }
         callbacks.serve();

@@ -1,5 +1,9 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.transport.netty.tls.KeyStoreFile;
+import dev.multipaxos.transport.netty.tls.PemFiles;
+import dev.multipaxos.transport.netty.tls.TlsFiles;
+import dev.multipaxos.transport.netty.tls.TlsSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;

@@ -1,9 +1,9 @@
 package dev.multipaxos.transport.netty;
 
-import static dev.multipaxos.transport.netty.MemoryNetwork.assertIntervals;
 import static dev.multipaxos.transport.netty.SteppedClient.KEEP_ALIVE_INTERVAL;
 import static dev.multipaxos.transport.netty.SteppedClient.NO_DEADLINE;
 import static dev.multipaxos.transport.netty.SteppedClient.RETRY_INTERVAL;
+import static dev.multipaxos.transport.netty.io.MemoryNetwork.assertIntervals;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
@@ -11,10 +11,13 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.transport.netty.SteppedClient.Kind;
-import dev.multipaxos.wire.ClientMessage.Query;
-import dev.multipaxos.wire.ClientMessage.Status;
-import dev.multipaxos.wire.ClientMessage.Submit;
-import dev.multipaxos.wire.ReadTerms.Guarantee;
+import dev.multipaxos.transport.netty.client.ClientCall;
+import dev.multipaxos.transport.netty.client.ClientWatch;
+import dev.multipaxos.transport.netty.io.MemorySocket;
+import dev.multipaxos.wire.client.ClientMessage.Query;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.ClientMessage.Submit;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

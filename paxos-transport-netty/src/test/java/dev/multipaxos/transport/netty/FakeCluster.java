@@ -8,20 +8,20 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.spi.Transport.Receiver;
 import dev.multipaxos.spi.Transport.Verdict;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.ClientMessage.Result;
-import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.wire.ChangeRequest;
+import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.HelloCodec;
-import dev.multipaxos.wire.Levels;
-import dev.multipaxos.wire.ReadTerms.Guarantee;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
-import dev.multipaxos.wire.Wish;
-import dev.multipaxos.wire.WishProgress;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Result;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -42,10 +42,10 @@ import org.jspecify.annotations.Nullable;
  * A fake cluster whose members share their state in memory and can misbehave towards a client. A command is a string.
  * It is recorded when it is executed, and its result is the string followed by the number of commands executed so far.
  */
-final class FakeCluster implements AutoCloseable {
+public final class FakeCluster implements AutoCloseable {
 
     /** How a member responds to requests. */
-    enum Manner {
+    enum ResponseMode {
         ANSWERS,
         EXECUTES_IN_SILENCE,
         IGNORES,
@@ -62,7 +62,7 @@ final class FakeCluster implements AutoCloseable {
     final List<String> executed = new ArrayList<>();
     final List<Command> commands = new ArrayList<>();
     final Map<Long, TreeMap<Long, Bytes>> sessions = new HashMap<>();
-    final Map<Integer, Member> members = new ConcurrentSkipListMap<>();
+    public final Map<Integer, Member> members = new ConcurrentSkipListMap<>();
     private final Random random = new Random(3);
     private long nextSession = 1 << 20;
     volatile int leader = 1;
@@ -71,26 +71,26 @@ final class FakeCluster implements AutoCloseable {
     int keptAlive;
     int opened;
     Register register = Register.founded(Configuration.majority(1, 2, 3));
-    final List<Wish> wishes = new ArrayList<>();
+    public final List<ChangeRequest> changeRequests = new ArrayList<>();
     /** Computes the leader's response to a membership change request. Null means that the leader does not respond. */
-    volatile Function<Wish, @Nullable WishProgress> desk = wish -> null;
+    public volatile Function<ChangeRequest, @Nullable ChangeStatus> changeHandler = changeRequest -> null;
 
-    FakeCluster(int size) throws IOException {
+    public FakeCluster(int size) throws IOException {
         for (int id = 1; id <= size; id++) {
             members.put(id, new Member(id, 0));
         }
     }
 
-    String address(int id) {
+    public String address(int id) {
         return "127.0.0.1:" + member(id).port;
     }
 
-    Member member(int id) {
+    public Member member(int id) {
         return Objects.requireNonNull(members.get(id));
     }
 
     /** Waits until a condition holds, and checks it again after every frame. */
-    synchronized void await(String what, BooleanSupplier condition) throws InterruptedException {
+    public synchronized void await(String what, BooleanSupplier condition) throws InterruptedException {
         long end = System.nanoTime() + WAIT_NANOS_MAX;
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - end > 0) {
@@ -100,7 +100,7 @@ final class FakeCluster implements AutoCloseable {
         }
     }
 
-    synchronized void lead(int id) {
+    public synchronized void lead(int id) {
         leader = id;
         notifyAll();
     }
@@ -110,20 +110,20 @@ final class FakeCluster implements AutoCloseable {
         leader = id;
         for (Member member : members.values()) {
             for (long connection : member.connections) {
-                member.say(connection, member.notLeader(0));
+                member.send(connection, member.notLeader(0));
             }
         }
     }
 
     /** Applies a membership change. All members notify their clients. */
-    synchronized void change(long id, Integer... nodes) {
+    public synchronized void change(long id, Integer... nodes) {
         List<Voter> voters = Stream.of(nodes).map(node -> new Voter(node, node)).toList();
         Value.Reconfigure change = new Value.Reconfigure(
                 id, register.version(), new Configuration(Quorums.majority(nodes.length), voters));
         long slot = register.version() + 10;
         register = register.after(slot, change).after(slot + 5, new Value.Settled(slot));
         for (Member member : members.values()) {
-            member.connections.forEach(connection -> member.say(connection, member.description(0)));
+            member.connections.forEach(connection -> member.send(connection, member.description(0)));
         }
     }
 
@@ -153,18 +153,18 @@ final class FakeCluster implements AutoCloseable {
         members.values().forEach(member -> member.transport.close());
     }
 
-    final class Member implements Receiver {
+    public final class Member implements Receiver {
         final int id;
         final int port;
-        final NettyTransport transport = NettyTransport.tcp();
+        public final NettyTransport transport = NettyTransport.tcp();
         final List<Long> connections = new ArrayList<>();
         private final List<Result> late = new ArrayList<>();
-        volatile Manner manner = Manner.ANSWERS;
+        volatile ResponseMode responseMode = ResponseMode.ANSWERS;
         volatile String refusal = "";
         volatile int group = 1;
         volatile long cluster = CLUSTER;
-        volatile Levels levels = Levels.MEMBERS;
-        int greeted;
+        public volatile FeatureLevels levels = FeatureLevels.MEMBERS;
+        int handshakes;
 
         Member(int id, int port) throws IOException {
             this.id = id;
@@ -180,7 +180,7 @@ final class FakeCluster implements AutoCloseable {
         @Override
         public Verdict onHello(int dialled, String remote, Bytes hello) {
             synchronized (FakeCluster.this) {
-                greeted++;
+                handshakes++;
                 FakeCluster.this.notifyAll();
             }
             return refusal.isEmpty() ? Verdict.client() : Verdict.refused(refusal);
@@ -206,7 +206,7 @@ final class FakeCluster implements AutoCloseable {
                     ClientMessage message = ClientCodec.decode(frame);
                     // Every connection starts with a Describe request.
                     frames += message instanceof ClientMessage.Describe ? 0 : 1;
-                    take(connection, message);
+                    handle(connection, message);
                 } catch (WireException e) {
                     throw new IllegalStateException(e);
                 }
@@ -214,23 +214,23 @@ final class FakeCluster implements AutoCloseable {
             }
         }
 
-        private void take(long connection, ClientMessage message) throws WireException {
-            if (manner == Manner.IGNORES) {
+        private void handle(long connection, ClientMessage message) throws WireException {
+            if (responseMode == ResponseMode.IGNORES) {
                 return;
             }
             if (message instanceof ClientMessage.Describe question) {
-                say(connection, description(question.id()));
+                send(connection, description(question.id()));
             } else if (message instanceof ClientMessage.ChangeMembers change) {
-                wishes.add(change.wish());
-                WishProgress progress = desk.apply(change.wish());
+                changeRequests.add(change.changeRequest());
+                ChangeStatus progress = changeHandler.apply(change.changeRequest());
                 if (leader != id) {
-                    say(connection, notLeader(0));
+                    send(connection, notLeader(0));
                 } else if (progress != null) {
-                    say(connection, new ClientMessage.ChangeProgress(progress));
+                    send(connection, new ClientMessage.ChangeProgress(progress));
                 }
             } else if (message instanceof ClientMessage.Submit submit) {
-                if (manner == Manner.IS_FULL || leader != id) {
-                    say(connection, notLeader(submit.id()));
+                if (responseMode == ResponseMode.IS_FULL || leader != id) {
+                    send(connection, notLeader(submit.id()));
                     return;
                 }
                 List<Result> results = new ArrayList<>();
@@ -241,24 +241,24 @@ final class FakeCluster implements AutoCloseable {
                 answer(connection, results);
             } else if (message instanceof ClientMessage.Query query) {
                 if (query.terms().guarantee() != Guarantee.LOCAL && leader != id) {
-                    say(connection, notLeader(query.id()));
-                } else if (manner == Manner.IS_OVERLOADED) {
-                    say(connection, new ClientMessage.QueryResult(query.id(), Status.OVERLOADED, Bytes.EMPTY));
+                    send(connection, notLeader(query.id()));
+                } else if (responseMode == ResponseMode.IS_OVERLOADED) {
+                    send(connection, new ClientMessage.QueryResult(query.id(), Status.OVERLOADED, Bytes.EMPTY));
                 } else if (query.query().toUtf8().equals("bad")) {
-                    say(
+                    send(
                             connection,
                             new ClientMessage.QueryResult(
                                     query.id(), Status.QUERY_FAILED, Bytes.utf8("no such question")));
-                } else if (manner != Manner.EXECUTES_IN_SILENCE) {
+                } else if (responseMode != ResponseMode.EXECUTES_IN_SILENCE) {
                     Bytes answer = Bytes.utf8(query.query().toUtf8() + "=" + executed.size() + "@" + id);
-                    say(connection, new ClientMessage.QueryResult(query.id(), Status.OK, answer));
+                    send(connection, new ClientMessage.QueryResult(query.id(), Status.OK, answer));
                 }
             }
         }
 
         private Result run(Command command) {
             long session = command.session();
-            if (manner == Manner.IS_OVERLOADED) {
+            if (responseMode == ResponseMode.IS_OVERLOADED) {
                 return new Result(session, command.sequence(), Status.OVERLOADED, Bytes.EMPTY);
             }
             if (command.kind() == Command.Kind.OPEN) {
@@ -295,11 +295,11 @@ final class FakeCluster implements AutoCloseable {
         }
 
         private void answer(long connection, List<Result> results) {
-            switch (manner) {
-                case ANSWERS, IS_OVERLOADED -> say(connection, new ClientMessage.Results(results));
+            switch (responseMode) {
+                case ANSWERS, IS_OVERLOADED -> send(connection, new ClientMessage.Results(results));
                 case EXECUTES_IN_SILENCE, IGNORES, IS_FULL -> {}
-                case SAYS_UNKNOWN -> say(connection, with(results, Status.UNKNOWN));
-                case HAS_STOPPED -> say(connection, with(results, Status.STOPPED));
+                case SAYS_UNKNOWN -> send(connection, with(results, Status.UNKNOWN));
+                case HAS_STOPPED -> send(connection, with(results, Status.STOPPED));
                 case ANSWERS_LATE_TWICE_AND_SHUFFLED -> {
                     late.addAll(results);
                     late.addAll(results);
@@ -307,7 +307,7 @@ final class FakeCluster implements AutoCloseable {
                     int said = random.nextInt(late.size() + 1);
                     List<Result> now = new ArrayList<>(late.subList(0, said));
                     late.subList(0, said).clear();
-                    say(connection, new ClientMessage.Results(now));
+                    send(connection, new ClientMessage.Results(now));
                 }
             }
         }
@@ -328,12 +328,12 @@ final class FakeCluster implements AutoCloseable {
         ClientMessage notLeader(long frame) {
             Map<Integer, String> addresses = new HashMap<>();
             members.forEach((node, member) -> addresses.put(node, "127.0.0.1:" + member.port));
-            return manner == Manner.IS_FULL
+            return responseMode == ResponseMode.IS_FULL
                     ? new ClientMessage.NotLeader(frame, 0, addresses, "the disk of node " + id + " is full")
                     : new ClientMessage.NotLeader(frame, leaderIsKnown ? leader : 0, addresses);
         }
 
-        void say(long connection, ClientMessage message) {
+        void send(long connection, ClientMessage message) {
             transport.sendToClient(connection, ClientCodec.head(message), ClientCodec.body(message));
             transport.flush();
         }

@@ -16,23 +16,23 @@ import java.util.function.Predicate;
  * A fake node that sends its id as the handshake, accepts any peer that does the same (0 means a client), and records
  * all events. Tests wait on its monitor, which every event notifies.
  */
-final class FakeNode implements Receiver, AutoCloseable {
+public final class FakeNode implements Receiver, AutoCloseable {
 
     private static final long WAIT_NANOS_MAX = 20_000_000_000L;
 
     /** A recorded callback from the transport. */
-    record Event(String what, long who, Bytes frame) {}
+    record Event(String what, long source, Bytes frame) {}
 
     final int id;
-    final NettyTransport transport;
+    public final NettyTransport transport;
     final List<Event> events = new ArrayList<>();
-    volatile Predicate<Integer> admits = node -> true;
-    volatile String refusal = "not welcome";
-    volatile Predicate<Bytes> failsOn = frame -> false;
+    public volatile Predicate<Integer> admits = node -> true;
+    public volatile String refusal = "not welcome";
+    public volatile Predicate<Bytes> failsOn = frame -> false;
     volatile boolean keepFrames = true;
     volatile Bytes hello;
-    int port;
-    long frames;
+    public int port;
+    public long frames;
     long bursts;
 
     FakeNode(int id, NettyOptions options) {
@@ -51,32 +51,32 @@ final class FakeNode implements Receiver, AutoCloseable {
         return node;
     }
 
-    static FakeNode started(int id, NettyOptions options, int frameBytesMax) throws IOException {
+    public static FakeNode started(int id, NettyOptions options, int frameBytesMax) throws IOException {
         FakeNode node = new FakeNode(id, options);
         node.port = node.transport.start("127.0.0.1:0", frameBytesMax, node);
         return node;
     }
 
-    static FakeNode started(int id) throws IOException {
+    public static FakeNode started(int id) throws IOException {
         return started(id, NettyOptions.defaults(), 4 << 20);
     }
 
-    void connectTo(FakeNode other) {
+    public void connectTo(FakeNode other) {
         transport.connect(other.id, other.address());
         await("a connection to " + other.id, () -> happened("connected", other.id));
     }
 
-    String address() {
+    public String address() {
         return "127.0.0.1:" + port;
     }
 
-    boolean send(int node, String text) {
+    public boolean send(int node, String text) {
         boolean queued = transport.send(node, Bytes.utf8(text), Bytes.EMPTY);
         transport.flush();
         return queued;
     }
 
-    synchronized void await(String what, BooleanSupplier condition) {
+    public synchronized void await(String what, BooleanSupplier condition) {
         long deadline = System.nanoTime() + WAIT_NANOS_MAX;
         while (!condition.getAsBoolean()) {
             long left = deadline - System.nanoTime();
@@ -92,42 +92,44 @@ final class FakeNode implements Receiver, AutoCloseable {
     }
 
     /** {@return whether any node has logged a line that contains the text} */
-    boolean log(String text) {
+    public boolean log(String text) {
         return LeakChecked.LOG.stream().anyMatch(e -> e.getFormattedMessage().contains(text));
     }
 
-    synchronized boolean happened(String what, long who) {
-        return count(what, who) > 0;
+    public synchronized boolean happened(String what, long source) {
+        return count(what, source) > 0;
     }
 
-    synchronized long count(String what, long who) {
-        return events.stream().filter(e -> e.what.equals(what) && e.who == who).count();
-    }
-
-    synchronized List<String> texts(String what, long who) {
+    public synchronized long count(String what, long source) {
         return events.stream()
-                .filter(e -> e.what.equals(what) && e.who == who)
+                .filter(e -> e.what.equals(what) && e.source == source)
+                .count();
+    }
+
+    public synchronized List<String> texts(String what, long source) {
+        return events.stream()
+                .filter(e -> e.what.equals(what) && e.source == source)
                 .map(e -> e.frame.toUtf8())
                 .toList();
     }
 
-    synchronized List<Long> clients() {
+    public synchronized List<Long> clients() {
         return events.stream()
                 .filter(e -> e.what.equals("client"))
-                .map(Event::who)
+                .map(Event::source)
                 .distinct()
                 .toList();
     }
 
-    private synchronized void event(String what, long who, Bytes frame) {
-        events.add(new Event(what, who, frame));
+    private synchronized void event(String what, long source, Bytes frame) {
+        events.add(new Event(what, source, frame));
         notifyAll();
     }
 
-    private synchronized void frame(String what, long who, Bytes frame) {
+    private synchronized void frame(String what, long source, Bytes frame) {
         frames++;
         if (keepFrames) {
-            event(what, who, frame);
+            event(what, source, frame);
         }
         if (failsOn.test(frame)) {
             throw new IllegalStateException("this node fails on purpose");
@@ -191,7 +193,7 @@ final class FakeNode implements Receiver, AutoCloseable {
         event("disconnected", node, Bytes.EMPTY);
     }
 
-    void stop() {
+    public void stop() {
         transport.close();
     }
 

@@ -15,10 +15,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.slf4j.LoggerFactory;
 
 /** Captures the log of each test, and fails the test if Netty reports a buffer leak. */
-abstract class LeakChecked {
+public abstract class LeakChecked {
 
     private static final List<String> LEAKS = new CopyOnWriteArrayList<>();
-    static final List<ILoggingEvent> LOG = new CopyOnWriteArrayList<>();
+    public static final List<ILoggingEvent> LOG = new CopyOnWriteArrayList<>();
 
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
         @Override
@@ -32,11 +32,11 @@ abstract class LeakChecked {
     };
 
     /** {@return whether a line that contains the text was logged at the level} */
-    static boolean logged(Level level, String text) {
+    public static boolean logged(Level level, String text) {
         return loggedTimes(level, text) > 0;
     }
 
-    static long loggedTimes(Level level, String text) {
+    public static long loggedTimes(Level level, String text) {
         return LOG.stream()
                 .filter(e -> e.getLevel() == level && e.getFormattedMessage().contains(text))
                 .count();

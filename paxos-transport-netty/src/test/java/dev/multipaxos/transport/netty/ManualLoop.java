@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 
 /** An event loop that runs on the test's thread, with a clock that advances only while the test runs the loop. */
 @SuppressWarnings("FutureReturnValueIgnored") // A task that fails throws into the test.
-final class ManualLoop extends AbstractEventExecutor implements EventLoop {
+public final class ManualLoop extends AbstractEventExecutor implements EventLoop {
 
     /** The clock overflows after a minute, as {@link System#nanoTime} may. */
     private static final long ORIGIN_NANOS = Long.MAX_VALUE - TimeUnit.MINUTES.toNanos(1);
@@ -31,25 +31,25 @@ final class ManualLoop extends AbstractEventExecutor implements EventLoop {
     private long elapsedNanos;
     private long scheduled;
 
-    long nanoTime() {
+    public long nanoTime() {
         return ORIGIN_NANOS + elapsedNanos;
     }
 
-    Duration elapsed() {
+    public Duration elapsed() {
         return Duration.ofNanos(elapsedNanos);
     }
 
     /** {@return the number of tasks and timers that are scheduled and not cancelled} */
-    long pendingTasks() {
+    public long pendingTasks() {
         return tasks.stream().filter(task -> !task.isCancelled()).count();
     }
 
-    void runFor(Duration time) {
+    public void runFor(Duration time) {
         run(() -> false, time);
     }
 
     /** Runs the loop until the condition holds and returns the elapsed time. Fails if that exceeds the limit. */
-    Duration runUntil(BooleanSupplier condition, Duration limit) {
+    public Duration runUntil(BooleanSupplier condition, Duration limit) {
         Duration start = elapsed();
         if (!run(condition, limit)) {
             throw new AssertionError("the condition did not hold within " + limit + " after " + start);

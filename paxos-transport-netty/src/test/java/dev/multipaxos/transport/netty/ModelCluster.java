@@ -3,18 +3,21 @@ package dev.multipaxos.transport.netty;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.ClientMessage.Result;
-import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.transport.netty.io.Frame;
+import dev.multipaxos.transport.netty.io.MemoryNetwork;
+import dev.multipaxos.transport.netty.io.MemorySocket;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.Digest;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.HelloCodec;
-import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Result;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * its result is the same text. A member's id is also its port.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A task that fails throws into the test.
-final class ModelCluster {
+public final class ModelCluster {
 
-    static final List<Integer> MEMBERS = List.of(1, 2, 3);
+    public static final List<Integer> MEMBERS = List.of(1, 2, 3);
 
     /** A request of the client, and when and where it arrived. */
     record Request(Duration time, int member, ClientMessage message) {}
@@ -57,17 +60,16 @@ final class ModelCluster {
     final List<Request> requests = new ArrayList<>();
 
     /** These members accept connections and answer pings, but ignore requests. */
-    final Set<Integer> hung = new HashSet<>();
+    public final Set<Integer> hung = new HashSet<>();
 
     /** Whether proposals are chosen immediately; otherwise they wait for {@link #chooseAll}. */
-    boolean chooses = true;
+    public boolean chooses = true;
 
     /** Whether the results of chosen commands are sent. */
-    boolean responds = true;
+    public boolean responds = true;
 
     /** The status with which commands and queries are rejected; null if they are accepted. */
-    @Nullable
-    Status rejection;
+    public @Nullable Status rejection;
 
     /** The result of every query. */
     String state = "state";
@@ -80,21 +82,21 @@ final class ModelCluster {
         MEMBERS.forEach(this::start);
     }
 
-    void start(int member) {
+    public void start(int member) {
         network.listeners.put(member, socket -> new Client(member, socket));
     }
 
-    void stop(int member) {
+    public void stop(int member) {
         network.listeners.remove(member);
         clients.stream().filter(client -> client.member == member).forEach(client -> client.socket.reset());
     }
 
-    int leader() {
+    public int leader() {
         return leader;
     }
 
     /** Makes a member the leader, or none with 0. The other members notify their clients. */
-    void elect(int member) {
+    public void elect(int member) {
         leader = member;
         clients.stream()
                 .filter(client -> client.member != leader && !hung.contains(client.member))
@@ -102,11 +104,11 @@ final class ModelCluster {
     }
 
     /** Discards the proposals that are not chosen yet, as in a failover. */
-    void dropProposals() {
+    public void dropProposals() {
         proposed.clear();
     }
 
-    void chooseAll() {
+    public void chooseAll() {
         for (Proposal proposal : proposed) {
             Result result = execute(proposal.command());
             if (responds) {
@@ -116,19 +118,19 @@ final class ModelCluster {
         proposed.clear();
     }
 
-    void expireSessions() {
+    public void expireSessions() {
         sessions.clear();
     }
 
     /** Removes the hosted group and creates another one with its name. */
-    void recreateGroup() {
+    public void recreateGroup() {
         clients.forEach(client -> client.reply(new ClientMessage.NotLeader(0, 0, Map.of())));
         group++;
         dropProposals();
         expireSessions();
     }
 
-    int executions(String command) {
+    public int executions(String command) {
         return executions.getOrDefault(command, 0);
     }
 
@@ -199,7 +201,7 @@ final class ModelCluster {
         public void onFrame(Frame frame) {
             try {
                 if (frame.kind() == Frame.HELLO) {
-                    Levels levels = new Levels(Levels.KNOWN, 0, 0, 0);
+                    FeatureLevels levels = new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0);
                     Hello hello = new Hello.Member(
                             1, 77, 1, member, 0, 5, 1, 0, Bytes.EMPTY, 1, levels, "", 0, Contact.Kind.UNKNOWN, 0, "");
                     socket.deliver(Frame.HELLO, HelloCodec.encode(hello), Bytes.EMPTY);

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.transport.netty.io.Frame;
+import dev.multipaxos.transport.netty.io.RawSocket;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -340,7 +342,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     /** {@return whether a connection arrives within 200 ms} */
-    private static boolean isDialled(ServerSocket port) throws IOException {
+    private static boolean receivesConnection(ServerSocket port) throws IOException {
         port.setSoTimeout(200);
         try {
             port.accept().close();
@@ -363,12 +365,12 @@ class NettyTransportTest extends LeakChecked {
                 one.transport.disconnect(5);
                 assertThat(greeted.isClosed()).isTrue();
             }
-            assertThat(isDialled(port)).isFalse();
+            assertThat(receivesConnection(port)).isFalse();
 
             one.transport.connect(5, address);
             port.accept().close(); // The node now waits before it reconnects.
             one.transport.disconnect(5);
-            while (isDialled(port)) {
+            while (receivesConnection(port)) {
                 // Drain the attempts that started before the disconnect.
             }
             one.transport.connect(5, address);
@@ -380,7 +382,7 @@ class NettyTransportTest extends LeakChecked {
                 assertThat(admitted.isClosed()).isTrue();
             }
             one.await("the disconnect", () -> one.happened("disconnected", 5));
-            assertThat(isDialled(port)).isFalse();
+            assertThat(receivesConnection(port)).isFalse();
             assertThat(one.log("dialling")).isFalse();
         }
     }

@@ -9,7 +9,7 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.transport.netty.FakeCluster.Manner;
+import dev.multipaxos.transport.netty.FakeCluster.ResponseMode;
 import dev.multipaxos.wire.Command;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -190,13 +190,13 @@ class PaxosClientTest extends LeakChecked {
     void a_command_is_retried_after_a_lost_response_and_executed_once() throws Exception {
         try (PaxosClient<String, String> client = builder(1, 2, 3).start()) {
             client.propose("a").get();
-            cluster.member(1).manner = Manner.EXECUTES_IN_SILENCE;
+            cluster.member(1).responseMode = ResponseMode.EXECUTES_IN_SILENCE;
             CompletableFuture<String> call = client.propose("b");
             await("the command to be executed", () -> cluster.executed.size() == 2);
-            cluster.member(1).manner = Manner.ANSWERS;
+            cluster.member(1).responseMode = ResponseMode.ANSWERS;
             assertThat(call.get()).isEqualTo("b#2");
 
-            cluster.member(1).manner = Manner.EXECUTES_IN_SILENCE;
+            cluster.member(1).responseMode = ResponseMode.EXECUTES_IN_SILENCE;
             CompletableFuture<String> other = client.propose("c");
             await("the command to be executed", () -> cluster.executed.size() == 3);
             cluster.lead(2);
@@ -209,7 +209,7 @@ class PaxosClientTest extends LeakChecked {
     void pending_commands_complete_after_the_member_restarts() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
-            cluster.member(1).manner = Manner.EXECUTES_IN_SILENCE;
+            cluster.member(1).responseMode = ResponseMode.EXECUTES_IN_SILENCE;
             List<CompletableFuture<String>> calls = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 calls.add(client.propose("b" + i));
@@ -225,10 +225,10 @@ class PaxosClientTest extends LeakChecked {
 
     @Test
     void late_duplicate_and_reordered_responses_are_tolerated() throws Exception {
-        cluster.member(1).manner = Manner.ANSWERS;
+        cluster.member(1).responseMode = ResponseMode.ANSWERS;
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("first").get();
-            cluster.member(1).manner = Manner.ANSWERS_LATE_TWICE_AND_SHUFFLED;
+            cluster.member(1).responseMode = ResponseMode.ANSWERS_LATE_TWICE_AND_SHUFFLED;
             List<CompletableFuture<String>> calls = new ArrayList<>();
             for (int i = 0; i < 2_000; i++) {
                 calls.add(client.propose("c" + i));
@@ -236,7 +236,7 @@ class PaxosClientTest extends LeakChecked {
             for (int i = 0; i < 2_000; i++) {
                 assertThat(calls.get(i).get()).startsWith("c" + i + "#");
             }
-            cluster.member(1).manner = Manner.ANSWERS;
+            cluster.member(1).responseMode = ResponseMode.ANSWERS;
         }
         assertEachExecutedOnce(2_001);
     }
@@ -245,11 +245,11 @@ class PaxosClientTest extends LeakChecked {
     void a_command_with_an_unknown_outcome_is_retried() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
-            cluster.member(1).manner = Manner.SAYS_UNKNOWN;
+            cluster.member(1).responseMode = ResponseMode.SAYS_UNKNOWN;
             CompletableFuture<String> call = client.propose("b");
             long before = cluster.frames;
             await("another attempt", () -> cluster.frames >= before + 2);
-            cluster.member(1).manner = Manner.ANSWERS;
+            cluster.member(1).responseMode = ResponseMode.ANSWERS;
             assertThat(call.get()).isEqualTo("b#2");
         }
     }
@@ -258,7 +258,7 @@ class PaxosClientTest extends LeakChecked {
     void the_client_fails_over_from_a_stopped_member() throws Exception {
         try (PaxosClient<String, String> client = builder(1, 2).start()) {
             client.propose("a").get();
-            cluster.member(1).manner = Manner.HAS_STOPPED;
+            cluster.member(1).responseMode = ResponseMode.HAS_STOPPED;
             CompletableFuture<String> call = client.propose("b");
             await("the command to be executed", () -> cluster.executed.size() == 2);
             cluster.lead(2);
@@ -277,11 +277,11 @@ class PaxosClientTest extends LeakChecked {
             assertThat(((PaxosException) first).mayHaveBeenApplied()).isFalse();
             assertThat(client.propose("c").get()).isEqualTo("c#2");
 
-            cluster.member(1).manner = Manner.EXECUTES_IN_SILENCE;
+            cluster.member(1).responseMode = ResponseMode.EXECUTES_IN_SILENCE;
             CompletableFuture<String> lost = client.propose("d");
             await("the command to be executed", () -> cluster.executed.size() == 3);
             cluster.expireSessions();
-            cluster.member(1).manner = Manner.ANSWERS;
+            cluster.member(1).responseMode = ResponseMode.ANSWERS;
             Throwable second = failure(lost);
             assertThat(second).isInstanceOf(PaxosException.SessionExpired.class);
             assertThat(((PaxosException) second).mayHaveBeenApplied()).isTrue();
@@ -312,12 +312,12 @@ class PaxosClientTest extends LeakChecked {
     void an_overloaded_member_rejects_a_command_without_executing_it() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
-            cluster.member(1).manner = Manner.IS_OVERLOADED;
+            cluster.member(1).responseMode = ResponseMode.IS_OVERLOADED;
             Throwable failure = failure(client.propose("b"));
             assertThat(failure).isInstanceOf(PaxosException.Overloaded.class);
             assertThat(failure(client.read(Consistency.LINEARIZABLE, "size")))
                     .isInstanceOf(PaxosException.Overloaded.class);
-            cluster.member(1).manner = Manner.ANSWERS;
+            cluster.member(1).responseMode = ResponseMode.ANSWERS;
             assertThat(client.propose("c").get()).isEqualTo("c#2");
         }
         assertThat(cluster.executed()).containsExactly("a", "c");
@@ -327,17 +327,17 @@ class PaxosClientTest extends LeakChecked {
     void when_all_disks_are_full_calls_fail_with_disk_full_until_a_member_has_space_again() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("before").get();
-            cluster.members.values().forEach(member -> member.manner = Manner.IS_FULL);
-            int greeted = cluster.member(2).greeted;
+            cluster.members.values().forEach(member -> member.responseMode = ResponseMode.IS_FULL);
+            int greeted = cluster.member(2).handshakes;
             CompletableFuture<String> patient = client.propose("patient");
-            await("a connection to another member", () -> cluster.member(2).greeted > greeted);
+            await("a connection to another member", () -> cluster.member(2).handshakes > greeted);
             assertThat(diskFull(client))
                     .isInstanceOfSatisfying(
                             PaxosException.DiskFull.class,
                             e -> assertThat(e.mayHaveBeenApplied()).isFalse())
                     .hasMessageContaining(" is full: the command was not taken")
                     .hasMessageContaining("Free space");
-            cluster.member(3).manner = Manner.ANSWERS;
+            cluster.member(3).responseMode = ResponseMode.ANSWERS;
             cluster.lead(3);
             assertThat(patient.get(60, TimeUnit.SECONDS)).isEqualTo("patient#2");
         }
@@ -345,7 +345,7 @@ class PaxosClientTest extends LeakChecked {
 
     @Test
     void a_client_without_a_session_also_gets_disk_full() throws Exception {
-        cluster.members.values().forEach(member -> member.manner = Manner.IS_FULL);
+        cluster.members.values().forEach(member -> member.responseMode = ResponseMode.IS_FULL);
         try (PaxosClient<String, String> client = builder(1, 2, 3, 4).start()) {
             assertThat(diskFull(client)).hasMessageContaining(" is full");
         }
@@ -358,20 +358,20 @@ class PaxosClientTest extends LeakChecked {
                         .servers(alone.address(1))
                         .deadline(Duration.ofHours(1))
                         .start()) {
-            alone.member(1).manner = Manner.IS_FULL;
+            alone.member(1).responseMode = ResponseMode.IS_FULL;
             for (int i = 0; i < 20; i++) {
                 assertThat(failure(client.propose("refused"))).isInstanceOf(PaxosException.DiskFull.class);
             }
-            alone.member(1).manner = Manner.ANSWERS;
+            alone.member(1).responseMode = ResponseMode.ANSWERS;
             client.propose("a").get(60, TimeUnit.SECONDS);
-            alone.member(1).manner = Manner.EXECUTES_IN_SILENCE;
+            alone.member(1).responseMode = ResponseMode.EXECUTES_IN_SILENCE;
             CompletableFuture<String> unanswered = client.propose("b");
             alone.await("the command to be executed", () -> alone.executed.size() == 2);
-            alone.member(1).manner = Manner.IS_FULL;
+            alone.member(1).responseMode = ResponseMode.IS_FULL;
             for (int i = 0; i < 5; i++) {
                 assertThat(failure(client.propose("refused"))).isInstanceOf(PaxosException.DiskFull.class);
             }
-            alone.member(1).manner = Manner.ANSWERS;
+            alone.member(1).responseMode = ResponseMode.ANSWERS;
             assertThat(unanswered.get(60, TimeUnit.SECONDS)).isEqualTo("b#2");
         }
     }
@@ -403,7 +403,7 @@ class PaxosClientTest extends LeakChecked {
 
     @Test
     void pending_calls_are_limited_by_count_and_bytes() throws Exception {
-        cluster.member(1).manner = Manner.IGNORES;
+        cluster.member(1).responseMode = ResponseMode.IGNORES;
         try (PaxosClient<String, String> client = builder(1).inFlight(3, 1_000).start()) {
             List<CompletableFuture<String>> open =
                     List.of(client.propose("a"), client.propose("b"), client.propose("c"));
@@ -411,7 +411,7 @@ class PaxosClientTest extends LeakChecked {
             assertThat(fourth)
                     .isInstanceOf(PaxosException.Overloaded.class)
                     .hasMessageContaining("3 of 3 calls and 3 of 1000 bytes are open");
-            cluster.member(1).manner = Manner.ANSWERS;
+            cluster.member(1).responseMode = ResponseMode.ANSWERS;
             for (CompletableFuture<String> call : open) {
                 call.get();
             }
@@ -424,14 +424,14 @@ class PaxosClientTest extends LeakChecked {
     void a_timeout_reports_whether_the_command_may_have_been_executed() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
-            cluster.member(1).manner = Manner.IGNORES;
+            cluster.member(1).responseMode = ResponseMode.IGNORES;
             Throwable sent = failure(client.propose("b", Duration.ofMillis(100)));
             assertThat(sent).isInstanceOf(PaxosException.OutcomeUnknown.class);
             assertThat(((PaxosException) sent).mayHaveBeenApplied()).isTrue();
             assertThat(failure(client.read(Consistency.LINEARIZABLE, "size", Duration.ofMillis(100))))
                     .isInstanceOf(PaxosException.Unavailable.class);
 
-            cluster.member(1).manner = Manner.ANSWERS;
+            cluster.member(1).responseMode = ResponseMode.ANSWERS;
             cluster.lead(2);
             cluster.leaderIsKnown = false;
             cluster.member(2).transport.close();
@@ -489,7 +489,7 @@ class PaxosClientTest extends LeakChecked {
                     .isEqualTo(1);
             cluster.member(4).cluster = 78;
             cluster.announce(4);
-            await("the attempt", () -> cluster.member(4).greeted > 0);
+            await("the attempt", () -> cluster.member(4).handshakes > 0);
             cluster.lead(3);
             assertThat(client.propose("b").get()).isEqualTo("b#2");
             assertThat(loggedTimes(Level.WARN, "it belongs to another cluster")).isPositive();
@@ -500,7 +500,7 @@ class PaxosClientTest extends LeakChecked {
     void close_immediately_fails_pending_and_later_calls() throws Exception {
         PaxosClient<String, String> client = builder(1).start();
         client.propose("a").get();
-        cluster.member(1).manner = Manner.IGNORES;
+        cluster.member(1).responseMode = ResponseMode.IGNORES;
         CompletableFuture<String> sent = client.propose("b");
         long before = cluster.frames;
         await("the command to arrive", () -> cluster.frames >= before);
@@ -519,7 +519,7 @@ class PaxosClientTest extends LeakChecked {
     /** Runs code in a callback of a call, on the client's I/O thread. */
     private <T> CompletableFuture<T> whenAnswered(PaxosClient<String, String> client, Callable<T> code)
             throws Exception {
-        cluster.member(1).manner = Manner.IGNORES;
+        cluster.member(1).responseMode = ResponseMode.IGNORES;
         long before = cluster.frames;
         CompletableFuture<T> result = client.propose("first").thenApply(answer -> {
             try {
@@ -531,7 +531,7 @@ class PaxosClientTest extends LeakChecked {
             }
         });
         await("the command to arrive", () -> cluster.frames > before);
-        cluster.member(1).manner = Manner.ANSWERS;
+        cluster.member(1).responseMode = ResponseMode.ANSWERS;
         return result;
     }
 
@@ -570,14 +570,14 @@ class PaxosClientTest extends LeakChecked {
     void a_callback_that_blocks_on_an_earlier_call_is_released_and_later_callbacks_run() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("session").get();
-            cluster.member(1).manner = Manner.IGNORES;
+            cluster.member(1).responseMode = ResponseMode.IGNORES;
             CompletableFuture<String> sent = client.propose("sent", Duration.ofSeconds(1));
             CountDownLatch over = new CountDownLatch(1);
             CompletableFuture<String> behind = sent.handle((answer, failure) -> {
                 over.countDown();
                 return "told";
             });
-            cluster.member(1).manner = Manner.ANSWERS;
+            cluster.member(1).responseMode = ResponseMode.ANSWERS;
             CompletableFuture<Boolean> waits = client.read(Consistency.LOCAL, "size")
                     .thenApply(answer -> {
                         try {

@@ -6,6 +6,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport.Answer;
+import dev.multipaxos.transport.netty.io.RawSocket;
+import dev.multipaxos.transport.netty.tls.Authority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.CertificateStatus;
-import dev.multipaxos.transport.netty.Authority.Signed;
+import dev.multipaxos.transport.netty.tls.Authority;
+import dev.multipaxos.transport.netty.tls.Authority.Signed;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.DiagnosticTrustManager;
+import dev.multipaxos.transport.netty.tls.TlsThreads;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -46,10 +50,10 @@ class RenewedCertificatesTest extends LeakChecked {
     }
 
     /** {@return the serial number of the certificate that a node currently presents to new connections} */
-    private BigInteger shown(FakeNode node) throws IOException {
+    private BigInteger presentedSerial(FakeNode node) throws IOException {
         try {
             SSLContext any = SSLContext.getInstance("TLS");
-            any.init(null, new TrustManager[] {new Believed(List.of(authority.certificate))}, null);
+            any.init(null, new TrustManager[] {new DiagnosticTrustManager(List.of(authority.certificate))}, null);
             try (SSLSocket socket = (SSLSocket) any.getSocketFactory().createSocket("127.0.0.1", node.port)) {
                 return ((X509Certificate) socket.getSession().getPeerCertificates()[0]).getSerialNumber();
             }
@@ -81,7 +85,7 @@ class RenewedCertificatesTest extends LeakChecked {
                 renewed.files(directory.resolve("node-2"), authority);
                 authority.sign(ONE).files(directory.resolve("node-1"), authority);
                 awaitRenewal(two, renewed);
-                assertThat(shown(two)).isEqualTo(renewed.certificate().getSerialNumber());
+                assertThat(presentedSerial(two)).isEqualTo(renewed.certificate().getSerialNumber());
             }
             enough.set(true);
             join(load);
@@ -125,11 +129,11 @@ class RenewedCertificatesTest extends LeakChecked {
             awaitWarning(one, "others would refuse it, as the certificate of CN=of " + ONE);
             authority.sign("multipaxos://stock/node/1").files(files, authority);
             awaitWarning(one, "it is for cluster stock, and this side belongs to orders");
-            assertThat(shown(one)).isEqualTo(former.certificate().getSerialNumber());
+            assertThat(presentedSerial(one)).isEqualTo(former.certificate().getSerialNumber());
 
             renewed.files(files, authority);
             awaitRenewal(one, renewed);
-            assertThat(shown(one)).isEqualTo(renewed.certificate().getSerialNumber());
+            assertThat(presentedSerial(one)).isEqualTo(renewed.certificate().getSerialNumber());
         }
     }
 
@@ -228,10 +232,10 @@ class RenewedCertificatesTest extends LeakChecked {
         }
     }
 
-    private void renew(FakeNode node, Signed certificate, Authority... believed) throws IOException {
+    private void renew(FakeNode node, Signed certificate, Authority... trusted) throws IOException {
         String renewal = "new connections use the new certificate";
         long before = loggedTimes(Level.INFO, renewal);
-        certificate.files(directory.resolve("node-" + node.id), believed);
+        certificate.files(directory.resolve("node-" + node.id), trusted);
         node.await("the renewal", () -> loggedTimes(Level.INFO, renewal) > before);
     }
 

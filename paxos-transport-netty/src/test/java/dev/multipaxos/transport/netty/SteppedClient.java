@@ -5,7 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.ReadTerms;
+import dev.multipaxos.transport.netty.client.Callbacks;
+import dev.multipaxos.transport.netty.client.ClientCall;
+import dev.multipaxos.transport.netty.client.ClientRequestBudget;
+import dev.multipaxos.transport.netty.client.ClientSettings;
+import dev.multipaxos.transport.netty.client.ClientThread;
+import dev.multipaxos.transport.netty.client.ClientWatch;
+import dev.multipaxos.transport.netty.client.routing.ClientRuntime;
+import dev.multipaxos.transport.netty.client.routing.HostClientRuntime;
+import dev.multipaxos.transport.netty.io.MemoryNetwork;
+import dev.multipaxos.transport.netty.io.Resolver;
+import dev.multipaxos.wire.client.ReadTerms;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -15,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * ModelCluster}. It runs only while the test runs {@link #loop}. Closing it checks for leaks.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A watch observes its own calls.
-final class SteppedClient implements AutoCloseable {
+public final class SteppedClient implements AutoCloseable {
 
-    enum Kind {
+    public enum Kind {
         PAXOS_CLIENT,
         HOST_CLIENT
     }
@@ -28,21 +38,21 @@ final class SteppedClient implements AutoCloseable {
 
     private static final int FRAME_BYTES = 16 << 10;
 
-    final MemoryNetwork network = new MemoryNetwork();
-    final ManualLoop loop = network.loop;
-    final ModelCluster cluster;
+    public final MemoryNetwork network = new MemoryNetwork();
+    public final ManualLoop loop = network.loop;
+    public final ModelCluster cluster;
 
-    private final CallRoom room = new CallRoom(10_000, 1 << 20);
-    private final String emptyRoom = room.toString();
-    private final Callbacks callbacks = new Callbacks(loop, room::isTaken, () -> {});
+    private final ClientRequestBudget room = new ClientRequestBudget(10_000, 1 << 20);
+    private final String emptyBudget = room.toString();
+    private final Callbacks callbacks = new Callbacks(loop, room::hasPending, () -> {});
     private final ClientThread.Work runtime;
     private final Consumer<ClientCall<Object>> add;
 
-    SteppedClient(Kind kind) {
+    public SteppedClient(Kind kind) {
         this(kind, 1 << 20);
     }
 
-    SteppedClient(Kind kind, int outboundBytes) {
+    public SteppedClient(Kind kind, int outboundBytes) {
         cluster = new ModelCluster(network, kind == Kind.HOST_CLIENT);
         ClientSettings settings = new ClientSettings(
                 ModelCluster.MEMBERS.stream().map(MemoryNetwork::address).toList(),
@@ -65,11 +75,11 @@ final class SteppedClient implements AutoCloseable {
         runtime.start();
     }
 
-    ClientCall<Object> propose(String command) {
+    public ClientCall<Object> propose(String command) {
         return propose(command, NO_DEADLINE);
     }
 
-    ClientCall<Object> propose(String command, Duration deadline) {
+    public ClientCall<Object> propose(String command, Duration deadline) {
         return submit(call(null, null, 0, command, deadline));
     }
 
@@ -96,7 +106,7 @@ final class SteppedClient implements AutoCloseable {
     }
 
     /** Runs a command until it succeeds, and returns the elapsed time. */
-    Duration execute(String command) {
+    public Duration execute(String command) {
         ClientCall<Object> call = propose(command);
         Duration took = loop.runUntil(call::isDone, Duration.ofMinutes(5));
         assertThat(call).isCompletedWithValue(command);
@@ -104,7 +114,7 @@ final class SteppedClient implements AutoCloseable {
     }
 
     /** Runs the loop long enough for some round trips, but not for a timeout. */
-    void settle() {
+    public void settle() {
         loop.runFor(Duration.ofMillis(100));
     }
 
@@ -128,7 +138,7 @@ final class SteppedClient implements AutoCloseable {
     }
 
     /** Fails the pending calls and closes the session, as the client's {@code close()} does first. */
-    void closeSession() {
+    public void closeSession() {
         runtime.close(() -> {});
         callbacks.run();
     }
@@ -138,8 +148,8 @@ final class SteppedClient implements AutoCloseable {
         settle();
         closeSession();
         settle();
-        runtime.hangUp();
+        runtime.disconnect();
         network.close();
-        assertThat(room).as("the budget of pending calls").hasToString(emptyRoom);
+        assertThat(room).as("the budget of pending calls").hasToString(emptyBudget);
     }
 }

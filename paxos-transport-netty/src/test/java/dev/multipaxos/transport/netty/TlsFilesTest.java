@@ -3,7 +3,11 @@ package dev.multipaxos.transport.netty;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.transport.netty.Authority.Signed;
+import dev.multipaxos.transport.netty.tls.Authority;
+import dev.multipaxos.transport.netty.tls.Authority.Signed;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.Der;
+import dev.multipaxos.transport.netty.tls.LoadedTlsContext;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -40,7 +44,7 @@ class TlsFilesTest {
     @TempDir
     private Path directory;
 
-    private static InUse read(Tls tls) throws IOException {
+    private static LoadedTlsContext read(Tls tls) throws IOException {
         try (Certificates certificates = new Certificates(tls.settings(), "tls-test")) {
             assertThat(certificates.own()).isNotNull();
         }
@@ -48,7 +52,7 @@ class TlsFilesTest {
         for (Path file : tls.settings().files().paths()) {
             contents.add(Files.readAllBytes(file));
         }
-        return InUse.of(tls.settings().files(), contents);
+        return LoadedTlsContext.of(tls.settings().files(), contents);
     }
 
     private void fails(Tls tls, String... texts) {
@@ -64,7 +68,7 @@ class TlsFilesTest {
     void keys_of_all_kinds_are_read(String algorithm, int bits) throws IOException {
         KeyPair keys = Authority.keys(algorithm, bits);
         Signed other = authority.sign(keys, Instant.now().plus(Authority.LONG), NODE);
-        InUse read = read(other.files(directory, authority));
+        LoadedTlsContext read = read(other.files(directory, authority));
         assertThat(read.credentials().key()).isEqualTo(keys.getPrivate());
         assertThat(read.names().nodes()).containsExactly(1);
         assertThat(read.flaw()).isNull();
@@ -170,7 +174,7 @@ class TlsFilesTest {
         for (int seed = 0; seed < 8; seed++) {
             Collections.shuffle(bundle, new Random(seed));
             writeBundle(bundle);
-            InUse read = read(tls);
+            LoadedTlsContext read = read(tls);
             assertThat(read.credentials().chain())
                     .containsExactly(leaf.certificate(), lower.certificate, upper.certificate);
             assertThat(read.flaw()).isNull();
@@ -193,7 +197,7 @@ class TlsFilesTest {
                 otherRoot.certify(intermediate, future.plus(Authority.LONG)).certificate,
                 intermediate.certificate,
                 otherRoot.certify(authority, past).certificate));
-        InUse read = read(tls);
+        LoadedTlsContext read = read(tls);
         assertThat(read.credentials().chain()).containsExactly(leaf.certificate(), intermediate.certificate);
         assertThat(read.flaw()).isNull();
     }
@@ -207,7 +211,7 @@ class TlsFilesTest {
                         + Authority.pem("ENCRYPTED PRIVATE KEY", new byte[100])
                         + Authority.pem("PRIVATE KEY", signed.key().getEncoded())
                         + Authority.pem(signed.certificate()));
-        InUse read = read(Tls.pem(both, both, directory.resolve("ca.pem")));
+        LoadedTlsContext read = read(Tls.pem(both, both, directory.resolve("ca.pem")));
         assertThat(read.credentials().chain()).containsExactly(signed.certificate());
     }
 
@@ -288,7 +292,7 @@ class TlsFilesTest {
         fails(
                 authority.sign(NODE, "multipaxos://stock/node/1").files(directory, authority),
                 "names several clusters, [orders, stock]");
-        InUse several = read(authority
+        LoadedTlsContext several = read(authority
                 .sign(NODE, "MultiPaxos://Orders/node/2", "spiffe://x/y")
                 .files(directory, authority));
         assertThat(several.names().nodes()).containsExactly(1, 2);
@@ -312,7 +316,7 @@ class TlsFilesTest {
     @ParameterizedTest
     @CsvSource({"PKCS12", "JKS"})
     void a_key_store_is_read(String type) throws GeneralSecurityException, IOException {
-        InUse read = read(keyStore(type, "secret", "secret", true));
+        LoadedTlsContext read = read(keyStore(type, "secret", "secret", true));
         assertThat(read.credentials().key()).isEqualTo(signed.key());
         assertThat(read.credentials().authorities()).containsExactly(authority.certificate);
         assertThat(read.flaw()).isNull();

@@ -7,8 +7,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import ch.qos.logback.classic.Level;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.HelloCodec;
+import dev.multipaxos.transport.netty.io.Frame;
+import dev.multipaxos.transport.netty.io.RawSocket;
+import dev.multipaxos.transport.netty.tls.Authority;
+import dev.multipaxos.transport.netty.tls.DiagnosticTrustManager;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
 import io.netty.handler.ssl.OpenSsl;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -226,9 +230,12 @@ class TlsTest extends LeakChecked {
         NettyTransport judging =
                 NettyTransport.tls(node(2).withPlainToo(true), OPTIONS).withAuthorizer((client, action) -> true);
         try (FakeNode two = FakeNode.started(2, judging)) {
-            calls(two, new RawSocket(dial(two, authority.sign("multipaxos://orders/client/billing"))), "billing");
-            calls(two, new RawSocket(dial(two, authority.sign("multipaxos://orders/node/3"))), "node/3");
-            calls(two, RawSocket.dial(two), "");
+            calls(
+                    two,
+                    new RawSocket(connectWithTls(two, authority.sign("multipaxos://orders/client/billing"))),
+                    "billing");
+            calls(two, new RawSocket(connectWithTls(two, authority.sign("multipaxos://orders/node/3"))), "node/3");
+            calls(two, RawSocket.connectTo(two), "");
         }
     }
 
@@ -261,7 +268,7 @@ class TlsTest extends LeakChecked {
     void a_client_certificate_of_another_cluster_is_refused() throws IOException {
         String why = "a certificate for multipaxos://stock/client/billing names nobody of cluster orders";
         try (FakeNode two = started(2, node(2));
-                SSLSocket socket = dial(two, authority.sign("multipaxos://stock/client/billing"))) {
+                SSLSocket socket = connectWithTls(two, authority.sign("multipaxos://stock/client/billing"))) {
             RawSocket raw = new RawSocket(socket);
             raw.send(RawSocket.frame(Frame.HELLO, "1"));
             assertThat(raw.readFrame().body().toUtf8()).startsWith(why);
@@ -271,7 +278,7 @@ class TlsTest extends LeakChecked {
     }
 
     /** Opens a TLS connection that trusts the CA and presents the given certificate, if any. */
-    private SSLSocket dial(FakeNode node, Authority.@Nullable Signed shown) throws IOException {
+    private SSLSocket connectWithTls(FakeNode node, Authority.@Nullable Signed shown) throws IOException {
         try {
             KeyStore keys = KeyStore.getInstance("PKCS12");
             keys.load(null, null);
@@ -281,8 +288,8 @@ class TlsTest extends LeakChecked {
             KeyManagerFactory managers = KeyManagerFactory.getInstance("PKIX");
             managers.init(keys, new char[0]);
             SSLContext context = SSLContext.getInstance("TLS");
-            TrustManager[] believed = {new Believed(List.of(authority.certificate))};
-            context.init(managers.getKeyManagers(), believed, null);
+            TrustManager[] trusted = {new DiagnosticTrustManager(List.of(authority.certificate))};
+            context.init(managers.getKeyManagers(), trusted, null);
             return (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", node.port);
         } catch (GeneralSecurityException e) {
             throw new AssertionError(e);
@@ -292,7 +299,7 @@ class TlsTest extends LeakChecked {
     @Test
     void a_peer_without_a_certificate_is_refused() throws IOException {
         try (FakeNode two = started(2, node(2));
-                SSLSocket socket = dial(two, null)) {
+                SSLSocket socket = connectWithTls(two, null)) {
             RawSocket raw = new RawSocket(socket);
             raw.send(RawSocket.frame(Frame.HELLO, "1"));
             assertThatThrownBy(raw::isClosed).isInstanceOf(SSLException.class).hasMessageContaining("certificate");
@@ -370,7 +377,7 @@ class TlsTest extends LeakChecked {
         NettyOptions hasty = OPTIONS.withHandshakeDeadline(Duration.ofMillis(200));
         try (FakeNode two = FakeNode.started(2, NettyTransport.tls(node(2), hasty))) {
             for (byte[] beginning : new byte[][] {{}, {0x16}, {0x16, 3, 1, 0}}) {
-                try (RawSocket raw = RawSocket.dial(two)) {
+                try (RawSocket raw = RawSocket.connectTo(two)) {
                     raw.send(beginning);
                     assertThat(raw.isClosed()).isTrue();
                 }

@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false)
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
 public final class Demo implements Callable<Integer> {
-    private static final long PATIENCE_NANOS = Duration.ofMinutes(2).toNanos();
+    private static final long TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
     private static final Duration WRITE_DEADLINE = Duration.ofSeconds(30);
     private static final long POLL_MILLIS = 20;
     /**
@@ -182,7 +182,7 @@ public final class Demo implements Callable<Integer> {
             written = workload.withSize(load.begun());
         }
         double seconds = (System.nanoTime() - begun) / 1e9;
-        progress.say("All writes have completed; waiting until all three servers have executed them");
+        progress.printMessage("All writes have completed; waiting until all three servers have executed them");
         List<String> problems = new ArrayList<>();
         List<KvAnswer.ServerStatus> statuses = verify(written, ledger, cluster, survey, problems);
 
@@ -232,13 +232,13 @@ public final class Demo implements Callable<Integer> {
         int acknowledged = ledger.acknowledged();
         meter.watchForGap();
         cluster.kill(before);
-        progress.say(String.format(
+        progress.printMessage(String.format(
                 Locale.ROOT, "Killed server %d, the leader, with SIGKILL after %,d writes", before, acknowledged));
         int after = await(
                 "the remaining servers elected a leader",
                 null,
                 () -> leader(survey).filter(now -> now != before));
-        progress.say("Server " + after + " leads");
+        progress.printMessage("Server " + after + " leads");
         showUntil(progress, ledger, load, ledger.acknowledged() + 1);
         return new Failover(before, after, meter.gapNanos() / 1_000_000);
     }
@@ -251,19 +251,19 @@ public final class Demo implements Callable<Integer> {
                 .start()) {
             int added = cluster.startNew();
             Replacement replacement = new Replacement(dead, added, System.nanoTime());
-            progress.say("Started server " + added + " with an empty directory, to replace server " + dead);
+            progress.printMessage("Started server " + added + " with an empty directory, to replace server " + dead);
             MembershipChange change = client.members()
-                    .withDeadline(Duration.ofNanos(PATIENCE_NANOS))
+                    .withDeadline(Duration.ofNanos(TIMEOUT_NANOS))
                     .replace(dead, added);
             while (!change.future().isDone()) {
-                replacement.look(change.progress().stage(), System.nanoTime());
+                replacement.recordStage(change.progress().stage(), System.nanoTime());
                 progress.show(ledger.acknowledged());
                 requireRunning(cluster, "server " + dead + " was replaced");
                 Thread.sleep(POLL_MILLIS);
             }
             change.future().join();
-            replacement.look(Stage.SETTLED, System.nanoTime());
-            progress.say("Replaced " + replacement);
+            replacement.recordStage(Stage.SETTLED, System.nanoTime());
+            progress.printMessage("Replaced " + replacement);
             return replacement;
         } catch (CompletionException e) {
             throw new CommandFailed(
@@ -329,7 +329,7 @@ public final class Demo implements Callable<Integer> {
             if (cluster != null) {
                 requireRunning(cluster, what);
             }
-            if (System.nanoTime() - begun > PATIENCE_NANOS) {
+            if (System.nanoTime() - begun > TIMEOUT_NANOS) {
                 throw new CommandFailed(
                         Kv.FAILED, "timed out after two minutes, before " + what + "; see the servers' logs");
             }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class Ledger {
 
     /** The outcome of a write. */
-    public enum Fate {
+    public enum WriteOutcome {
         /** The write was not proposed, or is known to have had no effect. */
         NONE,
         /** The write was acknowledged, so it must have been applied exactly once. */
@@ -17,7 +17,7 @@ public final class Ledger {
         UNKNOWN
     }
 
-    private final AtomicReferenceArray<@Nullable Fate> fates;
+    private final AtomicReferenceArray<@Nullable WriteOutcome> fates;
     private final AtomicInteger acknowledged = new AtomicInteger();
     private final AtomicInteger unknown = new AtomicInteger();
 
@@ -34,11 +34,11 @@ public final class Ledger {
      * Records the outcome of a write.
      *
      * @param index the write's index
-     * @param fate its final outcome
+     * @param writeOutcome its final outcome
      */
-    void note(int index, Fate fate) {
-        fates.set(index, fate);
-        (fate == Fate.ACKNOWLEDGED ? acknowledged : unknown).incrementAndGet();
+    void note(int index, WriteOutcome writeOutcome) {
+        fates.set(index, writeOutcome);
+        (writeOutcome == WriteOutcome.ACKNOWLEDGED ? acknowledged : unknown).incrementAndGet();
     }
 
     /**
@@ -47,9 +47,9 @@ public final class Ledger {
      * @param index the write's index
      * @return its outcome
      */
-    public Fate fate(int index) {
-        Fate fate = fates.get(index);
-        return fate == null ? Fate.NONE : fate;
+    public WriteOutcome writeOutcome(int index) {
+        WriteOutcome writeOutcome = fates.get(index);
+        return writeOutcome == null ? WriteOutcome.NONE : writeOutcome;
     }
 
     /** {@return how many writes were acknowledged} */

@@ -154,7 +154,7 @@ public final class Load implements AutoCloseable {
                 throw new IllegalStateException("unexpected response to write " + index + ": " + answer);
             }
             meter.acknowledged(nanos);
-            ledger.note(index, Ledger.Fate.ACKNOWLEDGED);
+            ledger.note(index, Ledger.WriteOutcome.ACKNOWLEDGED);
             return;
         }
         Throwable cause =
@@ -163,7 +163,7 @@ public final class Load implements AutoCloseable {
             throw new IllegalStateException("write " + index + " failed with an undocumented exception", cause);
         }
         if (known.mayHaveBeenApplied()) {
-            ledger.note(index, Ledger.Fate.UNKNOWN);
+            ledger.note(index, Ledger.WriteOutcome.UNKNOWN);
         } else {
             again.add(index);
         }

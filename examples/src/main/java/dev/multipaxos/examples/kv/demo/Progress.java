@@ -45,7 +45,7 @@ final class Progress {
     }
 
     /** Prints a message on its own line. */
-    void say(String text) {
+    void printMessage(String text) {
         out.println((terminal ? ERASE_LINE : "") + text);
     }
 }

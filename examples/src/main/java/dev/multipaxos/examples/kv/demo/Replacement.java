@@ -32,7 +32,7 @@ public final class Replacement {
      * @param now the current stage
      * @param nowNanos the current time
      */
-    public void look(Stage now, long nowNanos) {
+    public void recordStage(Stage now, long nowNanos) {
         nanos.merge(seen, nowNanos - seenNanos, Long::sum);
         seen = now;
         seenNanos = nowNanos;

@@ -25,7 +25,7 @@ import java.util.function.IntPredicate;
  * {@link #close} block until the servers respond.
  */
 public final class Survey implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /**
      * The full content of one server.
@@ -127,7 +127,7 @@ public final class Survey implements AutoCloseable {
                 node,
                 unknown -> PaxosClient.builder(KvCodec.commands(), KvCodec.answers())
                         .servers(address)
-                        .deadline(PATIENCE)
+                        .deadline(TIMEOUT)
                         .start());
     }
 

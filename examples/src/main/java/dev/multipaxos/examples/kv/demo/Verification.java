@@ -2,7 +2,7 @@ package dev.multipaxos.examples.kv.demo;
 
 import dev.multipaxos.examples.kv.KvAnswer;
 import dev.multipaxos.examples.kv.KvCommand;
-import dev.multipaxos.examples.kv.demo.Ledger.Fate;
+import dev.multipaxos.examples.kv.demo.Ledger.WriteOutcome;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * write may be present twice, and all content must come from a client's write.
  */
 public final class Verification {
-    private static final int PROBLEMS_TOLD_MAX = 20;
+    private static final int PROBLEMS_REPORTED_MAX = 20;
 
     private final List<String> problems = new ArrayList<>();
     private int problemCount;
@@ -37,14 +37,14 @@ public final class Verification {
         items.forEach((key, item) -> left.put(key, item.value()));
         Map<String, Map<String, Integer>> appended = new HashMap<>();
         for (int index = 0; index < workload.size(); index++) {
-            Fate fate = ledger.fate(index);
+            WriteOutcome writeOutcome = ledger.writeOutcome(index);
             KvCommand.Write write = workload.write(index);
             if (write instanceof KvCommand.Put put) {
-                outcome.checkPut(put, fate, left.remove(put.key()));
+                outcome.checkPut(put, writeOutcome, left.remove(put.key()));
             } else if (write instanceof KvCommand.Append append) {
                 Map<String, Integer> words = appended.computeIfAbsent(append.key(), key -> words(left.remove(key)));
                 Integer times = words.remove(append.value());
-                outcome.checkAppend(append, fate, times == null ? 0 : times);
+                outcome.checkAppend(append, writeOutcome, times == null ? 0 : times);
             }
         }
         appended.forEach((key, words) -> words.keySet()
@@ -53,15 +53,15 @@ public final class Verification {
         return outcome;
     }
 
-    private void checkPut(KvCommand.Put put, Fate fate, @Nullable String value) {
+    private void checkPut(KvCommand.Put put, WriteOutcome writeOutcome, @Nullable String value) {
         if (value == null) {
-            if (fate == Fate.ACKNOWLEDGED) {
+            if (writeOutcome == WriteOutcome.ACKNOWLEDGED) {
                 problem("'" + put.key() + "' was acknowledged but is lost");
             }
             return;
         }
         applied++;
-        if (fate == Fate.NONE) {
+        if (writeOutcome == WriteOutcome.NONE) {
             problem("'" + put.key() + "' exists, although its write was reported to have had no effect");
         }
         if (!value.equals(put.value())) {
@@ -69,12 +69,12 @@ public final class Verification {
         }
     }
 
-    private void checkAppend(KvCommand.Append append, Fate fate, int times) {
+    private void checkAppend(KvCommand.Append append, WriteOutcome writeOutcome, int times) {
         applied += times;
-        if (times == 0 && fate == Fate.ACKNOWLEDGED) {
+        if (times == 0 && writeOutcome == WriteOutcome.ACKNOWLEDGED) {
             problem("'" + append.value() + "' was acknowledged but is lost from '" + append.key() + "'");
         }
-        if (times > 0 && fate == Fate.NONE) {
+        if (times > 0 && writeOutcome == WriteOutcome.NONE) {
             problem("'" + append.value() + "' is in '" + append.key()
                     + "', although its write was reported to have had no effect");
         }
@@ -98,9 +98,9 @@ public final class Verification {
     }
 
     private void problem(String text) {
-        if (++problemCount <= PROBLEMS_TOLD_MAX) {
+        if (++problemCount <= PROBLEMS_REPORTED_MAX) {
             problems.add(text);
-        } else if (problemCount == PROBLEMS_TOLD_MAX + 1) {
+        } else if (problemCount == PROBLEMS_REPORTED_MAX + 1) {
             problems.add("… and more");
         }
     }

@@ -139,7 +139,7 @@ final class Registers implements AutoCloseable {
                     before = now.number();
                 }
                 String key = now.key(random.nextInt(KEYS));
-                KvCommand command = draw(random, key, id + "-" + count, seen.get(key));
+                KvCommand command = randomCommand(random, key, id + "-" + count, seen.get(key));
                 long operation = now.recorder().invoked(id, command);
                 try {
                     String answer =
@@ -162,7 +162,7 @@ final class Registers implements AutoCloseable {
         }
     }
 
-    private static KvCommand draw(Random random, String key, String value, @Nullable String known) {
+    private static KvCommand randomCommand(Random random, String key, String value, @Nullable String known) {
         if (random.nextBoolean()) {
             return new KvCommand.Get(key);
         }

@@ -59,7 +59,7 @@ public final class Soak implements Callable<Integer> {
     private static final int LOAD_OUTSTANDING = 8;
     private static final Duration WRITE_DEADLINE = Duration.ofSeconds(20);
     private static final Duration CHANGE_DEADLINE = Duration.ofSeconds(60);
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(5);
     private static final long STEP_MILLIS = 20;
 
     @Option(
@@ -92,7 +92,7 @@ public final class Soak implements Callable<Integer> {
     private Random random;
     private SoakCluster cluster;
     private Survey survey;
-    private Mishaps mishaps;
+    private SoakFaults soakFaults;
     private Registers registers;
     private PaxosClient<KvCommand, KvAnswer> operator;
 
@@ -124,7 +124,7 @@ public final class Soak implements Callable<Integer> {
     }
 
     private List<String> run() throws InterruptedException {
-        cluster.found();
+        cluster.startInitialMembers();
         for (int id = 1; id <= FOUNDERS; id++) {
             members.add(id);
         }
@@ -138,13 +138,13 @@ public final class Soak implements Callable<Integer> {
             survey = asking;
             operator = asked;
             await("the servers elected a leader", () -> survey.leader().isPresent());
-            mishaps = new Mishaps(cluster, survey, random);
+            soakFaults = new SoakFaults(cluster, survey, random);
             try (Registers reading = new Registers(addresses, random);
                     Load load = new Load(
                             addresses, workload, ledger, new Meter(), LOAD_CLIENTS, LOAD_OUTSTANDING, WRITE_DEADLINE)) {
                 registers = reading;
                 changeAllTheTime();
-                mishaps.endAll();
+                soakFaults.endAll();
                 load.stop();
                 registers.finish();
                 await("the last writes completed", load::isDone);
@@ -157,18 +157,18 @@ public final class Soak implements Callable<Integer> {
     // ---- the scenario ----
 
     private void changeAllTheTime() throws InterruptedException {
-        say("The members are " + words(members));
-        liveUntil(1);
+        printEvent("The members are " + joinIds(members));
+        runUntilPhase(1);
         add(4, 5);
-        liveUntil(2);
+        runUntilPhase(2);
         removeTwo();
-        liveUntil(3);
+        runUntilPhase(3);
         add(6);
-        liveUntil(PHASES);
+        runUntilPhase(PHASES);
     }
 
     /** Injects faults until the given number of phases has elapsed. */
-    private void liveUntil(int phases) throws InterruptedException {
+    private void runUntilPhase(int phases) throws InterruptedException {
         long end = begunNanos + TimeUnit.SECONDS.toNanos(seconds) * phases / PHASES;
         while (System.nanoTime() - end < 0) {
             step();
@@ -177,13 +177,13 @@ public final class Soak implements Callable<Integer> {
 
     /** Advances the faults and the register checks by one step, and verifies that no member has exited unexpectedly. */
     private void step() throws InterruptedException {
-        mishaps.step(members);
+        soakFaults.step(members);
         registers.step();
         for (int id : joining) {
             cluster.server(id).start(); // It may have exited because no seed responded.
         }
         for (int id : members) {
-            if (!cluster.isRunning(id) && !mishaps.hasKilled(id) && !leaving.contains(id)) {
+            if (!cluster.isRunning(id) && !soakFaults.hasKilled(id) && !leaving.contains(id)) {
                 throw new CommandFailed(Kv.FAILED, "server " + id + " exited unexpectedly; see its log");
             }
         }
@@ -193,7 +193,7 @@ public final class Soak implements Callable<Integer> {
     private void stepUntil(String what, BooleanSupplier condition) throws InterruptedException {
         long begun = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - begun > PATIENCE_NANOS) {
+            if (System.nanoTime() - begun > TIMEOUT_NANOS) {
                 throw new CommandFailed(
                         Kv.FAILED, "timed out after five minutes, before " + what + "; see the servers' logs");
             }
@@ -220,12 +220,12 @@ public final class Soak implements Callable<Integer> {
         int away = all.get(0);
         int other =
                 survey.leader().stream().filter(id -> id != away).findFirst().orElse(all.get(1));
-        mishaps.cutOff(away);
-        say("Server " + away + " is cut off until it has been removed");
+        soakFaults.cutOff(away);
+        printEvent("Server " + away + " is cut off until it has been removed");
         leaving.addAll(List.of(away, other));
         change(leaving, Set.of());
         for (int id : List.of(away, other)) {
-            mishaps.spare(id);
+            soakFaults.clearFault(id);
             for (int life = 1; life <= 2; life++) {
                 cluster.server(id).start(); // Restart it, as a service manager would.
                 stepUntil("server " + id + " learned that it was removed", () -> !cluster.isRunning(id));
@@ -234,7 +234,7 @@ public final class Soak implements Callable<Integer> {
                 throw new CommandFailed(
                         Kv.FAILED, "server " + id + " stopped without reporting its removal; see its log");
             }
-            say("Server " + id + ", which was removed, has stopped by itself, and again after another start");
+            printEvent("Server " + id + ", which was removed, has stopped by itself, and again after another start");
         }
     }
 
@@ -248,7 +248,8 @@ public final class Soak implements Callable<Integer> {
         while (!members.equals(wanted)) {
             MembershipChange change = asked.change(removed, added);
             stepUntil(
-                    "the members became " + words(wanted), () -> change.future().isDone());
+                    "the members became " + joinIds(wanted),
+                    () -> change.future().isDone());
             try {
                 Set<Integer> now = change.future().join();
                 members.clear();
@@ -257,14 +258,14 @@ public final class Soak implements Callable<Integer> {
                 if (!(e.getCause() instanceof PaxosException told)) {
                     throw e;
                 }
-                say("Retrying the change: " + told.getMessage());
+                printEvent("Retrying the change: " + told.getMessage());
                 asked = told.mayHaveBeenApplied() ? asked.withId(change.id()) : asked.withId(0);
             }
         }
-        say(String.format(
+        printEvent(String.format(
                 Locale.ROOT,
                 "The members are %s; that took %.1f s",
-                words(members),
+                joinIds(members),
                 (System.nanoTime() - begun) / 1e9));
     }
 
@@ -301,7 +302,7 @@ public final class Soak implements Callable<Integer> {
         out.printf(
                 Locale.ROOT,
                 "%nFaults: %s%nWrites: %,d acknowledged, %,d of unknown outcome%nRegisters: %s%n",
-                mishaps,
+                soakFaults,
                 ledger.acknowledged(),
                 ledger.unknown(),
                 registers);
@@ -327,7 +328,7 @@ public final class Soak implements Callable<Integer> {
     private static void await(String what, BooleanSupplier condition) throws InterruptedException {
         long begun = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - begun > PATIENCE_NANOS) {
+            if (System.nanoTime() - begun > TIMEOUT_NANOS) {
                 throw new CommandFailed(
                         Kv.FAILED, "timed out after five minutes, before " + what + "; see the servers' logs");
             }
@@ -335,11 +336,11 @@ public final class Soak implements Callable<Integer> {
         }
     }
 
-    private void say(String text) {
+    private void printEvent(String text) {
         out.printf(Locale.ROOT, "%4d s  %s%n", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begunNanos), text);
     }
 
-    private static String words(Set<Integer> servers) {
+    private static String joinIds(Set<Integer> servers) {
         return servers.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 }

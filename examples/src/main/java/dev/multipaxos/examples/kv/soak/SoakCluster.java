@@ -35,13 +35,13 @@ final class SoakCluster implements AutoCloseable {
     private static final List<String> OPTIONS = List.of(
             "--lease", "--segment-mib", "1", "--snapshot-every-mib", "4", "--keep-mib", "0", "--end-with-input");
 
-    private record Way(int from, int to) {}
+    private record ProxyRoute(int from, int to) {}
 
     private final Path directory;
     private final int founders;
     private final List<Integer> ports;
     private final Map<Integer, ServerProcess> processes = new TreeMap<>();
-    private final Map<Way, TcpProxy> ways = new HashMap<>();
+    private final Map<ProxyRoute, TcpProxy> proxies = new HashMap<>();
     private final Set<Integer> cutOff = new HashSet<>();
 
     /**
@@ -63,8 +63,8 @@ final class SoakCluster implements AutoCloseable {
                     String host = from == 0 || from == to ? "127.0.0.1" : "127.0." + from + "." + to;
                     hosts.add(host + " " + name(to));
                     if (!host.equals("127.0.0.1")) {
-                        ways.put(
-                                new Way(from, to),
+                        proxies.put(
+                                new ProxyRoute(from, to),
                                 new TcpProxy(
                                         new InetSocketAddress(host, port(to)),
                                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port(to))));
@@ -104,7 +104,7 @@ final class SoakCluster implements AutoCloseable {
     }
 
     /** Starts the initial members. */
-    void found() {
+    void startInitialMembers() {
         String members = IntStream.rangeClosed(1, founders)
                 .mapToObj(id -> id + "=" + address(id))
                 .collect(Collectors.joining(","));
@@ -145,8 +145,8 @@ final class SoakCluster implements AutoCloseable {
     /** Blocks all traffic between a server and the other servers until {@link #heal} is called. */
     void cutOff(int id) {
         cutOff.add(id);
-        ways.forEach((way, proxy) -> {
-            if (way.from() == id || way.to() == id) {
+        proxies.forEach((proxyRoute, proxy) -> {
+            if (proxyRoute.from() == id || proxyRoute.to() == id) {
                 proxy.cut();
             }
         });
@@ -154,9 +154,9 @@ final class SoakCluster implements AutoCloseable {
 
     void heal(int id) {
         cutOff.remove(id);
-        ways.forEach((way, proxy) -> {
-            boolean isOfThat = way.from() == id || way.to() == id;
-            if (isOfThat && !cutOff.contains(way.from()) && !cutOff.contains(way.to())) {
+        proxies.forEach((proxyRoute, proxy) -> {
+            boolean isOfThat = proxyRoute.from() == id || proxyRoute.to() == id;
+            if (isOfThat && !cutOff.contains(proxyRoute.from()) && !cutOff.contains(proxyRoute.to())) {
                 proxy.heal();
             }
         });
@@ -166,6 +166,6 @@ final class SoakCluster implements AutoCloseable {
     @Override
     public void close() {
         processes.values().forEach(ServerProcess::kill);
-        ways.values().forEach(TcpProxy::close);
+        proxies.values().forEach(TcpProxy::close);
     }
 }

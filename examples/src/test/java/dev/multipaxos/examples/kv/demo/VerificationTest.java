@@ -42,10 +42,10 @@ class VerificationTest {
 
     @Test
     void acknowledged_writes_applied_once_and_unknown_writes_at_most_once_pass() {
-        ledger.note(0, Ledger.Fate.ACKNOWLEDGED);
-        ledger.note(1, Ledger.Fate.UNKNOWN);
-        ledger.note(2, Ledger.Fate.ACKNOWLEDGED);
-        ledger.note(3, Ledger.Fate.UNKNOWN);
+        ledger.note(0, Ledger.WriteOutcome.ACKNOWLEDGED);
+        ledger.note(1, Ledger.WriteOutcome.UNKNOWN);
+        ledger.note(2, Ledger.WriteOutcome.ACKNOWLEDGED);
+        ledger.note(3, Ledger.WriteOutcome.UNKNOWN);
         holds("p0", "zero");
         holds("list", "w3 w2 ");
         assertThat(verify().problems()).isEmpty();
@@ -54,15 +54,15 @@ class VerificationTest {
 
     @Test
     void a_lost_write_is_detected() {
-        ledger.note(0, Ledger.Fate.ACKNOWLEDGED);
-        ledger.note(2, Ledger.Fate.ACKNOWLEDGED);
+        ledger.note(0, Ledger.WriteOutcome.ACKNOWLEDGED);
+        ledger.note(2, Ledger.WriteOutcome.ACKNOWLEDGED);
         assertThat(verify().problems()).hasSize(2).allMatch(problem -> problem.contains("lost"));
     }
 
     @Test
     void a_duplicated_write_is_detected_even_if_its_outcome_was_unknown() {
-        ledger.note(2, Ledger.Fate.ACKNOWLEDGED);
-        ledger.note(3, Ledger.Fate.UNKNOWN);
+        ledger.note(2, Ledger.WriteOutcome.ACKNOWLEDGED);
+        ledger.note(3, Ledger.WriteOutcome.UNKNOWN);
         holds("list", "w2 w3 w2 w3 ");
         assertThat(verify().problems()).hasSize(2).allMatch(problem -> problem.contains("more than once"));
         assertThat(verify().applied()).isEqualTo(4);
@@ -77,7 +77,7 @@ class VerificationTest {
 
     @Test
     void data_that_no_client_wrote_is_detected() {
-        ledger.note(0, Ledger.Fate.ACKNOWLEDGED);
+        ledger.note(0, Ledger.WriteOutcome.ACKNOWLEDGED);
         holds("p0", "zer0");
         holds("list", "w9 ");
         holds("q", "");

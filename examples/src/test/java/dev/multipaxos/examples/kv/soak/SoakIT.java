@@ -18,7 +18,7 @@ import org.junit.jupiter.api.condition.OS;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs all of 127.0.0.0/8 on this machine, and signals")
 class SoakIT {
     private static final int SECONDS = Integer.getInteger("soak.seconds", 20);
-    private static final Duration PATIENCE = Duration.ofMinutes(20);
+    private static final Duration TIMEOUT = Duration.ofMinutes(20);
 
     @Test
     void no_write_is_lost_or_duplicated_while_three_members_become_five_then_three_then_four() throws IOException {
@@ -29,7 +29,7 @@ class SoakIT {
         // The soak test needs a separate process, because it defines its own host names for this machine.
         try (ServerProcess soak = new ServerProcess(List.of("-Xmx512m"), program, directory, output)) {
             soak.start();
-            await("the soak test exits").atMost(PATIENCE.plusSeconds(SECONDS)).until(() -> !soak.isAlive());
+            await("the soak test exits").atMost(TIMEOUT.plusSeconds(SECONDS)).until(() -> !soak.isAlive());
             assertThat(soak.exitCode()).as(soak.output()).isEqualTo(Kv.OK);
             assertThat(soak.output()).contains("Passed after");
         }

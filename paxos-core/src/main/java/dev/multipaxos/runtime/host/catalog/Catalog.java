@@ -1,10 +1,10 @@
 package dev.multipaxos.runtime.host.catalog;
 
-import dev.multipaxos.wire.CatalogCodec;
-import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.GroupEntry;
-import dev.multipaxos.wire.GroupEntry.Placement;
-import dev.multipaxos.wire.HostEntry;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.catalog.CatalogCodec;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.HostEntry;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -79,7 +79,7 @@ public final class Catalog {
 
     /** {@return whether {@code count} more numbers are available for groups and placements} */
     boolean hasNumbers(int count) {
-        return lastNumber < FoundingRecord.CATALOG - count;
+        return lastNumber < BootstrapConfig.CATALOG - count;
     }
 
     int nextNumber() {

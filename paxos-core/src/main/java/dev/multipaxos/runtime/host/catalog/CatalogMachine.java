@@ -4,22 +4,22 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.CatalogCodec;
-import dev.multipaxos.wire.CatalogCommand;
-import dev.multipaxos.wire.CatalogCommand.Announce;
-import dev.multipaxos.wire.CatalogCommand.Answer;
-import dev.multipaxos.wire.CatalogCommand.Create;
-import dev.multipaxos.wire.CatalogCommand.Ended;
-import dev.multipaxos.wire.CatalogCommand.Move;
-import dev.multipaxos.wire.CatalogCommand.Moved;
-import dev.multipaxos.wire.CatalogCommand.Prefer;
-import dev.multipaxos.wire.CatalogCommand.Remove;
-import dev.multipaxos.wire.CatalogCommand.Retire;
-import dev.multipaxos.wire.CatalogCommand.Spread;
-import dev.multipaxos.wire.GroupEntry;
-import dev.multipaxos.wire.GroupEntry.Placement;
-import dev.multipaxos.wire.HostEntry;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.CatalogCodec;
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.CatalogCommand.Announce;
+import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.CatalogCommand.Create;
+import dev.multipaxos.wire.catalog.CatalogCommand.Ended;
+import dev.multipaxos.wire.catalog.CatalogCommand.Move;
+import dev.multipaxos.wire.catalog.CatalogCommand.Moved;
+import dev.multipaxos.wire.catalog.CatalogCommand.Prefer;
+import dev.multipaxos.wire.catalog.CatalogCommand.Remove;
+import dev.multipaxos.wire.catalog.CatalogCommand.Retire;
+import dev.multipaxos.wire.catalog.CatalogCommand.Spread;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.HostEntry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Comparator;
@@ -128,15 +128,15 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         } else if (!catalog.hasNumbers(1)) {
             return Answer.refused(NO_NUMBERS);
         }
-        Placing placing = new Placing(catalog, wanted.heard());
-        List<Integer> able = placing.hostsFor(wanted.type());
+        PlacementPolicy placementPolicy = new PlacementPolicy(catalog, wanted.heard());
+        List<Integer> able = placementPolicy.hostsFor(wanted.type());
         if (able.size() < wanted.replicas()) {
             long started =
                     catalog.hosts().stream().filter(host -> !host.retired()).count();
             return new Answer(
                     0,
                     named(wanted.name()) + " needs " + wanted.replicas() + " hosts, and only " + able + " can take it"
-                            + placing.problems(wanted.type()),
+                            + placementPolicy.problems(wanted.type()),
                     started < wanted.replicas());
         }
         List<Integer> founders = able.stream().limit(wanted.replicas()).sorted().toList();
@@ -215,7 +215,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     private String arrivalProblem(GroupEntry group, int to) {
         return group.on(to) != null
                 ? "it is on that host, or has not left it yet"
-                : new Placing(catalog, List.of()).problem(to, group.type());
+                : new PlacementPolicy(catalog, List.of()).problem(to, group.type());
     }
 
     private Answer onMoved(Moved report) {
@@ -241,17 +241,17 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         if (catalog.hosts().stream().allMatch(host -> host.retired() || host.id() == from)) {
             return Answer.refused("host " + from + " cannot be retired, since no other would be left");
         }
-        Placing placing = new Placing(catalog, wanted.heard());
+        PlacementPolicy placementPolicy = new PlacementPolicy(catalog, wanted.heard());
         Map<GroupEntry, Integer> targets = new LinkedHashMap<>();
         for (GroupEntry group : catalog.groups()) {
             if (!group.ending() && group.hosts().contains(from)) {
-                int to = placing.anotherFor(group);
+                int to = placementPolicy.anotherFor(group);
                 if (to == 0) {
                     return Answer.notYet("host " + from + " cannot be retired: no other can take its place in "
                             + named(group.name()) + ", which is on hosts " + group.hosts()
-                            + placing.problems(group.type()) + ". Start a new host first, by join(…)");
+                            + placementPolicy.problems(group.type()) + ". Start a new host first, by join(…)");
                 }
-                placing.plan(from, to);
+                placementPolicy.plan(from, to);
                 targets.put(group, to);
             }
         }
@@ -270,27 +270,28 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
                 return Answer.notYet("host " + host + " has not finished joining");
             }
         }
-        Placing placing = new Placing(catalog, wanted.heard());
+        PlacementPolicy placementPolicy = new PlacementPolicy(catalog, wanted.heard());
         int moves = 0;
         for (int before = -1; before < moves; ) {
             before = moves;
             for (GroupEntry group : catalog.groups()) {
-                moves += !group.ending() && evenOut(group, placing, wanted.heard()) ? 1 : 0;
+                moves += !group.ending() && evenOut(group, placementPolicy, wanted.heard()) ? 1 : 0;
             }
         }
         return Answer.done(moves);
     }
 
-    private boolean evenOut(GroupEntry group, Placing placing, List<Integer> heard) {
+    private boolean evenOut(GroupEntry group, PlacementPolicy placementPolicy, List<Integer> heard) {
         int from = group.hosts().stream()
                 .filter(host -> host != group.preferred())
-                .max(Comparator.comparingInt(placing::groupsOn))
+                .max(Comparator.comparingInt(placementPolicy::groupsOn))
                 .orElse(0);
-        int to = placing.anotherFor(group);
-        boolean helps =
-                heard.contains(to) && placing.groupsOn(from) > placing.groupsOn(to) + 1 && catalog.hasNumbers(1);
+        int to = placementPolicy.anotherFor(group);
+        boolean helps = heard.contains(to)
+                && placementPolicy.groupsOn(from) > placementPolicy.groupsOn(to) + 1
+                && catalog.hasNumbers(1);
         if (helps) {
-            placing.plan(from, to);
+            placementPolicy.plan(from, to);
             catalog.put(group.moved(from, to, catalog.nextNumber()));
         }
         return helps;

@@ -5,8 +5,8 @@ import dev.multipaxos.runtime.snapshot.HostedSnapshots;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.RecordCodec;
-import dev.multipaxos.wire.StateRecord;
+import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.StateRecord;
 import java.io.ByteArrayOutputStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +21,7 @@ public final class GroupSnapshots implements HostedSnapshots {
     private final SharedJournal journal;
     private final GroupStorage part;
     private volatile @Nullable StateRecord small; // This and the following fields are changed under this object's lock.
-    private long smallRoomBytes;
+    private long smallBudgetBytes;
     private volatile long fileBytes; // The size of the newest file, or 0 if there is none.
     private boolean isGone;
 
@@ -51,10 +51,10 @@ public final class GroupSnapshots implements HostedSnapshots {
         StateRecord before = small;
         if (isGone || (before != null && before.slot() > state.slot())) {
             return true;
-        } else if (!journal.smallSnapshots().enter(0, state.content().length() - smallRoomBytes)) {
+        } else if (!journal.smallSnapshots().enter(0, state.content().length() - smallBudgetBytes)) {
             return false;
         }
-        smallRoomBytes = state.content().length();
+        smallBudgetBytes = state.content().length();
         small = state;
         return true;
     }
@@ -81,8 +81,8 @@ public final class GroupSnapshots implements HostedSnapshots {
     private void forgetSmall(long upTo) {
         StateRecord state = small;
         if (state != null && state.slot() <= upTo) {
-            journal.smallSnapshots().leave(0, smallRoomBytes);
-            smallRoomBytes = 0;
+            journal.smallSnapshots().leave(0, smallBudgetBytes);
+            smallBudgetBytes = 0;
             small = null;
         }
     }
@@ -228,7 +228,7 @@ public final class GroupSnapshots implements HostedSnapshots {
 
         @Override
         public Id commit() throws StorageException {
-            if (file == null && fileBytes == 0 && journal.hasRoomFor(begun.size())) {
+            if (file == null && fileBytes == 0 && journal.hasSpaceFor(begun.size())) {
                 StateRecord state = new StateRecord(slot, Bytes.wrap(begun.toByteArray()));
                 Id id = idOf(group, state);
                 prove(new SmallReader(id, state.content()));

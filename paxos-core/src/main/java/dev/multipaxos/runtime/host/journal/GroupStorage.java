@@ -7,11 +7,11 @@ import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.Confirmed;
-import dev.multipaxos.wire.RecordCodec;
 import dev.multipaxos.wire.Requirement;
-import dev.multipaxos.wire.StateRecord;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
+import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.StateRecord;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * that belongs to no slot, so that this state can be appended again while the group is quiescent or stopped.
  * <p>Replay delivers votes and chosen values in order, and the mark of the chosen prefix after them, regardless of its
  * position in the journal. The last record of a slot can therefore be appended again at any time ({@link
- * JournalSweep}).
+ * JournalCompaction}).
  * <p>Thread-safe.
  */
 public final class GroupStorage implements DurableStorage {
@@ -108,8 +108,8 @@ public final class GroupStorage implements DurableStorage {
         return held.add(kind, slot, body);
     }
 
-    synchronized void foundDamaged(long slotFrom, long slotTo, Ballot promisedBehind) {
-        promised = promised.max(promisedBehind);
+    synchronized void foundDamaged(long slotFrom, long slotTo, Ballot promisedAfter) {
+        promised = promised.max(promisedAfter);
         top = Math.max(top, slotTo);
         held.addLost(slotFrom, slotTo, promised);
     }
@@ -154,19 +154,20 @@ public final class GroupStorage implements DurableStorage {
                     RecordCodec.CONFIRMED,
                     0,
                     0,
-                    RecordCodec.encode(new Confirmed(journal.identity().storageId())));
+                    RecordCodec.encode(
+                            new BootstrapConfirmedRecord(journal.identity().storageId())));
             if (installed > 0) {
-                tell(new Record.Installed(installed), visitor);
+                deliver(new Record.Installed(installed), visitor);
             }
             boolean isWhole = held.isWhole();
-            held.tell(group, visitor);
+            held.replayTo(group, visitor);
             if (!promised.equals(Ballot.ZERO)) {
-                tell(new Record.Promised(promised), visitor);
+                deliver(new Record.Promised(promised), visitor);
             }
             if (!isWhole) {
                 readAgain(visitor);
             }
-            tell(new Record.ChosenUpTo(chosenUpTo), visitor);
+            deliver(new Record.ChosenUpTo(chosenUpTo), visitor);
         } catch (StorageException e) {
             throw e;
         } catch (IOException e) {
@@ -181,12 +182,12 @@ public final class GroupStorage implements DurableStorage {
             if (readTo < from) {
                 return;
             }
-            tell(new Record.ChosenUpTo(Math.min(readTo, chosenUpTo)), visitor);
+            deliver(new Record.ChosenUpTo(Math.min(readTo, chosenUpTo)), visitor);
             from = readTo + 1;
         }
     }
 
-    private void tell(Record record, RecordVisitor visitor) throws IOException {
+    private void deliver(Record record, RecordVisitor visitor) throws IOException {
         visitor.record(group, RecordCodec.kind(record), 0, 0, RecordCodec.head(record));
     }
 
@@ -402,7 +403,7 @@ public final class GroupStorage implements DurableStorage {
     @Override
     public void close() {
         owner = null;
-        held.letGo(); // The node may have failed before replay.
+        held.discard(); // The node may have failed before replay.
     }
 
     @Override

@@ -12,12 +12,12 @@ final class HeldRecords {
     private static final long OVERHEAD_BYTES = 80;
 
     private interface Held {
-        void tell(int group, RecordVisitor visitor) throws IOException;
+        void replayTo(int group, RecordVisitor visitor) throws IOException;
     }
 
     private record Lost(long slotFrom, long slotTo, Ballot promised) implements Held {
         @Override
-        public void tell(int group, RecordVisitor visitor) throws IOException {
+        public void replayTo(int group, RecordVisitor visitor) throws IOException {
             visitor.damaged(group, slotFrom, slotTo, promised.round(), promised.node());
         }
     }
@@ -50,7 +50,7 @@ final class HeldRecords {
     }
 
     /** Discards the records and stops buffering. Returns the number of bytes freed. */
-    long letGo() {
+    long discard() {
         long freed = bytes;
         all.removeIf(held -> !(held instanceof Lost));
         all.trimToSize();
@@ -60,10 +60,10 @@ final class HeldRecords {
     }
 
     /** Replays the buffered entries in order, then discards the records. */
-    void tell(int group, RecordVisitor visitor) throws IOException {
+    void replayTo(int group, RecordVisitor visitor) throws IOException {
         for (Held held : all) {
-            held.tell(group, visitor);
+            held.replayTo(group, visitor);
         }
-        letGo();
+        discard();
     }
 }

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class SharedJournal {
 
     /** A task that another thread submits to the storage thread. */
-    interface Chore {
+    interface StorageTask {
         void run() throws StorageException;
     }
 
@@ -33,9 +33,9 @@ public final class SharedJournal {
     private final Runnable wake;
     private final Throttle throttle;
     private final long memoryBytes;
-    private final Room smallSnapshots;
+    private final RequestBudget smallSnapshots;
     private final Map<Integer, GroupStorage> parts = new ConcurrentSkipListMap<>();
-    private final Queue<Chore> chores = new ConcurrentLinkedQueue<>();
+    private final Queue<StorageTask> storageTasks = new ConcurrentLinkedQueue<>();
     private final Object reading = new Object();
     private final AtomicLong damagedUpTo = new AtomicLong();
     private final List<Runnable> awaiting = new ArrayList<>(); // Actions that wait for the next fsync.
@@ -59,7 +59,7 @@ public final class SharedJournal {
         this.wake = wake;
         this.throttle = throttle;
         this.memoryBytes = memoryBytes;
-        this.smallSnapshots = new Room(Integer.MAX_VALUE, memoryBytes / 4);
+        this.smallSnapshots = new RequestBudget(Integer.MAX_VALUE, memoryBytes / 4);
     }
 
     /** {@return the storage of the catalog's node} When that node starts, it replays the journal for all groups. */
@@ -122,26 +122,26 @@ public final class SharedJournal {
     }
 
     /** {@return the memory budget for small snapshots, which are kept in memory so that they can be appended again} */
-    Room smallSnapshots() {
+    RequestBudget smallSnapshots() {
         return smallSnapshots;
     }
 
-    void later(Chore chore) {
-        chores.add(chore);
+    void later(StorageTask storageTask) {
+        storageTasks.add(storageTask);
         wake.run();
     }
 
     /** {@return whether optional records of this size fit} A full disk must keep its last space for promises. */
-    boolean hasRoomFor(long bytes) {
+    boolean hasSpaceFor(long bytes) {
         return appendableBytes - queuedSnapshotBytes.get() >= bytes;
     }
 
     /** Schedules the append of a small snapshot on the storage thread, and reserves its space immediately. */
-    void appendLater(long bytes, Chore append) {
+    void appendLater(long bytes, StorageTask append) {
         queuedSnapshotBytes.addAndGet(bytes);
         later(() -> {
             append.run();
-            measureRoom();
+            measureFreeSpace();
             queuedSnapshotBytes.addAndGet(-bytes);
         });
     }
@@ -168,17 +168,17 @@ public final class SharedJournal {
 
     // ---- the storage thread
 
-    boolean hasChores() {
-        return !chores.isEmpty();
+    boolean hasStorageTasks() {
+        return !storageTasks.isEmpty();
     }
 
-    /** Refreshes the free space that {@link #hasRoomFor} uses. */
-    void measureRoom() {
+    /** Refreshes the free space that {@link #hasSpaceFor} uses. */
+    void measureFreeSpace() {
         appendableBytes = storage.space().isFull() ? storage.appendableBytes() : Long.MAX_VALUE;
     }
 
-    void doChores() throws StorageException {
-        for (Chore next = chores.poll(); next != null; next = chores.poll()) {
+    void runStorageTasks() throws StorageException {
+        for (StorageTask next = storageTasks.poll(); next != null; next = storageTasks.poll()) {
             next.run();
         }
     }
@@ -214,7 +214,7 @@ public final class SharedJournal {
     }
 
     /** Syncs the journal and runs the actions that wait for snapshots to become durable. */
-    void tellDurable() throws StorageException {
+    void notifyDurable() throws StorageException {
         if (!awaiting.isEmpty()) {
             sync();
             awaiting.forEach(Runnable::run);

@@ -5,7 +5,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.BootstrapConfig;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -35,7 +35,7 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
 
     @Override
     public void record(int number, int kind, long slotFrom, long slotTo, Bytes body) throws IOException {
-        if (number == FoundingRecord.CATALOG) {
+        if (number == BootstrapConfig.CATALOG) {
             catalog.record(number, kind, slotFrom, slotTo, body);
             return;
         }
@@ -44,7 +44,7 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
             heldBytes += part.found(kind, slotTo, body);
         }
         if (heldBytes > heldBytesMax) {
-            makeRoom();
+            dropLongestLogs();
         }
     }
 
@@ -52,7 +52,7 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
     public void damaged(int number, long slotFrom, long slotTo, long promisedRound, int promisedNode)
             throws IOException {
         isDamaged = true;
-        if (number == FoundingRecord.CATALOG) {
+        if (number == BootstrapConfig.CATALOG) {
             catalog.damaged(number, slotFrom, slotTo, promisedRound, promisedNode);
             return;
         }
@@ -79,13 +79,13 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
         return part;
     }
 
-    private void makeRoom() {
+    private void dropLongestLogs() {
         Iterator<HeldRecords> longest = journal.parts().values().stream()
                 .map(GroupStorage::held)
                 .sorted(Comparator.comparingLong(HeldRecords::bytes).reversed())
                 .iterator();
         while (heldBytes > heldBytesMax - heldBytesMax / 8) {
-            heldBytes -= longest.next().letGo();
+            heldBytes -= longest.next().discard();
         }
     }
 

@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.Retention;
 import dev.multipaxos.runtime.journal.JournalJob;
-import dev.multipaxos.runtime.loop.Handover;
+import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
@@ -20,11 +20,11 @@ public final class StorageJob implements Job {
     private record Leaving(GroupStorage part, Runnable then) {}
 
     private static final long IDLE_MILLIS = 50;
-    private static final long LOOK_MILLIS = 1_000;
+    private static final long POLL_MILLIS = 1_000;
 
     private final SharedJournal journal;
-    private final JournalSweep sweep;
-    private final Handover<JournalJob> writers;
+    private final JournalCompaction sweep;
+    private final BatchQueue<JournalJob> writers;
     private final TimeSource time;
     private final List<JournalJob> taken = new ArrayList<>();
     private final List<Leaving> leaving = new ArrayList<>();
@@ -37,14 +37,18 @@ public final class StorageJob implements Job {
      * @param swept runs when a sweep begins, because the catalog must truncate its log too
      */
     public StorageJob(
-            SharedJournal journal, Handover<JournalJob> writers, Retention retention, Runnable swept, TimeSource time) {
+            SharedJournal journal,
+            BatchQueue<JournalJob> writers,
+            Retention retention,
+            Runnable swept,
+            TimeSource time) {
         this.journal = journal;
         this.writers = writers;
         this.time = time;
         long foundBytes = journal.parts().values().stream()
                 .mapToLong(GroupStorage::logBytes)
                 .sum();
-        this.sweep = new JournalSweep(journal, retention, swept, foundBytes, time.nanoTime());
+        this.sweep = new JournalCompaction(journal, retention, swept, foundBytes, time.nanoTime());
     }
 
     /**
@@ -64,9 +68,9 @@ public final class StorageJob implements Job {
     @Override
     public boolean step() throws StorageException {
         if (sweep.hasWork()) {
-            writers.ring();
+            writers.wakeUp();
         }
-        boolean more = writers.await(isIdle ? LOOK_MILLIS : IDLE_MILLIS);
+        boolean more = writers.await(isIdle ? POLL_MILLIS : IDLE_MILLIS);
         if (more && hasWork()) {
             write();
             sync();
@@ -79,14 +83,16 @@ public final class StorageJob implements Job {
     }
 
     public boolean hasWork() {
-        return !writers.isEmpty() || journal.hasChores() || sweep.hasWork();
+        return !writers.isEmpty() || journal.hasStorageTasks() || sweep.hasWork();
     }
 
     /** Appends all queued records. The caller must call {@link #sync} next. */
     public void write() throws StorageException {
         writingSinceNanos = time.nanoTime() | 1;
         isIdle = false;
-        journal.doChores(); // These run first, because a group submits its trim before it reports its snapshot as done.
+        journal
+                .runStorageTasks(); // These run first, because a group submits its trim before it reports its snapshot
+                                    // as done.
         writers.poll(taken);
         for (JournalJob group : taken) {
             group.write();
@@ -102,7 +108,7 @@ public final class StorageJob implements Job {
             }
         }
         taken.clear();
-        journal.tellDurable();
+        journal.notifyDurable();
         deleteLeaving();
         sweep.step(time.nanoTime());
         writingSinceNanos = 0;

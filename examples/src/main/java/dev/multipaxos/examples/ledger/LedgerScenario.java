@@ -1,0 +1,89 @@
+package dev.multipaxos.examples.ledger;
+
+import dev.multipaxos.examples.ledger.Tally.Step;
+import dev.multipaxos.ranges.RangeStatus;
+import java.io.PrintWriter;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+
+/**
+ * The scenario of starts and kills. Each step waits for the expected effect of the previous one. Used by one thread.
+ */
+final class LedgerScenario {
+    private static final int CLIENTS = 3;
+
+    /** The number of acknowledged transfers that counts as progress. */
+    private static final int PROGRESS = 25;
+
+    private final Processes processes;
+    private final LedgerMonitor ledgerMonitor;
+    private final ConditionPoller conditionPoller;
+    private final PrintWriter out;
+    private final Deque<String> clients = new ArrayDeque<>(); // Oldest first.
+
+    LedgerScenario(Processes processes, LedgerMonitor ledgerMonitor, ConditionPoller conditionPoller, PrintWriter out) {
+        this.processes = processes;
+        this.ledgerMonitor = ledgerMonitor;
+        this.conditionPoller = conditionPoller;
+        this.out = out;
+    }
+
+    /**
+     * Runs the clients for at least the given time, and until a range has split and a host and a client have been
+     * killed.
+     */
+    void runFor(int seconds) throws InterruptedException {
+        while (clients.size() < CLIENTS) {
+            clients.add(processes.startClient());
+        }
+        awaitProgress();
+        conditionPoller.await("a split of the hot account's range", () -> Books.splits(ledgerMonitor.ranges()) > 0);
+        printEvent("the range of the hot account has split automatically");
+        do {
+            killAndRestart();
+        } while (ledgerMonitor.seconds() < seconds);
+        for (String client : clients) {
+            processes.stop(client);
+        }
+    }
+
+    /** Kills a client and a leader together, so that a new leader must resolve the client's unfinished transactions. */
+    private void killAndRestart() throws InterruptedException {
+        int leader = conditionPoller.get(
+                "a leader of the hot account's range",
+                () -> Optional.of(Books.hotRange(ledgerMonitor.ranges()))
+                        .map(RangeStatus::leader)
+                        .filter(id -> id != 0));
+        String client = clients.remove();
+        conditionPoller.await(
+                "a transfer of " + client, () -> processes.tally(client).open() > 0);
+        long open = processes.kill(client);
+        processes.kill(Processes.host(leader));
+        printEvent("kill -9 " + client + ", with " + open + " of its transfers in flight");
+        printEvent("kill -9 " + Processes.host(leader) + ", which led the hot account's range");
+        awaitProgress();
+
+        String host = processes.startHost(leader);
+        String successor = processes.startClient();
+        clients.add(successor);
+        printEvent(host + " restarts, and " + successor + " replaces " + client);
+        conditionPoller.await("the start of " + host, () -> processes.serves(host));
+        conditionPoller.await(
+                "a transfer of " + successor, () -> processes.tally(successor).count(Step.ACKNOWLEDGED) > 0);
+        awaitProgress();
+    }
+
+    /** Waits for more transfers and for two more views, because the first view may have started before this call. */
+    private void awaitProgress() throws InterruptedException {
+        long transfers = processes.tally().count(Step.ACKNOWLEDGED) + PROGRESS;
+        long views = ledgerMonitor.views() + 2;
+        conditionPoller.await(
+                PROGRESS + " more transfers", () -> processes.tally().count(Step.ACKNOWLEDGED) >= transfers);
+        conditionPoller.await("a view with the correct total", () -> ledgerMonitor.views() >= views);
+    }
+
+    private void printEvent(String what) {
+        out.println("       " + what);
+    }
+}

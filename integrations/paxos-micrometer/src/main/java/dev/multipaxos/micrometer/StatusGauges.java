@@ -1,0 +1,302 @@
+package dev.multipaxos.micrometer;
+
+import dev.multipaxos.NodeHealth;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.NodeStatus.Role;
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.spi.DiskSpace;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.Tags;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Registers the gauges that read a node's status whenever the registry polls them. */
+final class StatusGauges {
+    private static final Logger LOG = LoggerFactory.getLogger(StatusGauges.class);
+    private static final String PEER_CONNECTED = "paxos.peer.connected";
+
+    private final PaxosNode<?, ?> node;
+    private final MeterSet meterSet;
+    private final Map<Integer, Meter> peers = new HashMap<>(); // guarded by this
+    private boolean hasSeenChange; // guarded by this
+
+    StatusGauges(PaxosNode<?, ?> node, MeterSet meterSet) {
+        this.node = node;
+        this.meterSet = meterSet;
+        role();
+        health();
+        slots();
+        disk();
+        load();
+        SecurityGauges.register(meterSet, "paxos.", () -> node.status().security());
+        // An earlier node with the same tags may have known members that have left since.
+        meterSet.evictAll(PEER_CONNECTED, "peer");
+    }
+
+    private void role() {
+        Meter before = meterSet.evict("paxos.role", Tags.of("role", MeterSet.tagValue(Role.STOPPED)));
+        if (before instanceof Gauge stopped && stopped.value() == 0) {
+            LOG.warn(
+                    "the metrics of node {} replace metrics with the same tags whose node is still running."
+                            + " If that node belongs to another cluster, give each cluster its own tag, as in new"
+                            + " PaxosMetrics(node, Tags.of(\"cluster\", \"orders\")); if it is the same node, bind it"
+                            + " only once",
+                    node.status().node());
+        }
+        for (Role role : Role.values()) {
+            gauge(
+                    "paxos.role",
+                    null,
+                    "1 for the current role of the node",
+                    Tags.of("role", MeterSet.tagValue(role)),
+                    s -> is(s.role() == role));
+        }
+        gauge("paxos.failed", null, "1 if the node has stopped because of a failure", s -> is(hasFailed(s)));
+        gauge("paxos.leader", null, "Id of the leader; 0 if no leader is known", NodeStatus::leader);
+        total(
+                "paxos.ballots",
+                null,
+                "Number of election attempts by all members (the round of the promised ballot)",
+                s -> s.ballot().round());
+        gauge(
+                "paxos.members",
+                null,
+                "Number of members",
+                s -> s.membership().members().size());
+    }
+
+    private void health() {
+        gauge("paxos.ready", null, "1 if the node is ready to serve requests", StatusGauges::ready);
+        for (NodeHealth.Reason reason : NodeHealth.Reason.values()) {
+            if (reason != NodeHealth.Reason.STOPPED) { // paxos.role and paxos.failed already report a stop.
+                gauge(
+                        "paxos.problem",
+                        null,
+                        "1 for each current health problem of the node",
+                        Tags.of("reason", MeterSet.tagValue(reason)),
+                        s -> is(s.health().has(reason)));
+            }
+        }
+    }
+
+    private static double ready(NodeStatus status) {
+        return status.role() == Role.STOPPED ? Double.NaN : is(status.health().isReady());
+    }
+
+    /** A removed member also stops with an exception, but that is expected and does not count as a failure. */
+    private static boolean hasFailed(NodeStatus status) {
+        Throwable failure = status.failure();
+        return failure != null
+                && !(failure instanceof StorageRefused refused && refused.reason() == StorageRefused.Reason.REMOVED);
+    }
+
+    private void slots() {
+        gauge(
+                "paxos.slots.chosen",
+                null,
+                "Last slot of the chosen (committed) prefix on this node",
+                s -> s.log().chosenUpTo());
+        gauge(
+                "paxos.slots.executed",
+                null,
+                "Last slot that was applied",
+                s -> s.log().executedSlot());
+        gauge(
+                "paxos.lag.slots",
+                null,
+                "Number of slots that are chosen but not yet applied on this node",
+                StatusGauges::lag);
+        gauge(
+                "paxos.lag.size",
+                "bytes",
+                "Size of the chosen commands that are waiting to be applied",
+                s -> s.log().waitingBytes());
+        gauge(
+                "paxos.lag.time",
+                "seconds",
+                "Age of the last applied slot while later slots are chosen; otherwise 0",
+                StatusGauges::lagSeconds);
+        gauge(
+                "paxos.log.time",
+                "seconds",
+                "Log time, since the Unix epoch",
+                s -> seconds(s.log().time().toEpochMilli()));
+        gauge(
+                "paxos.clock",
+                "seconds",
+                "Wall-clock time of the machine, since the Unix epoch",
+                s -> seconds(System.currentTimeMillis()));
+        gauge(
+                "paxos.rebuilding",
+                null,
+                "1 while the node fetches data that its disk has lost",
+                s -> is(s.log().rebuilding()));
+    }
+
+    private static long lag(NodeStatus status) {
+        return status.log().knownUpTo() - status.log().executedSlot();
+    }
+
+    private static double lagSeconds(NodeStatus status) {
+        long last = status.log().time().toEpochMilli();
+        boolean isBehind = status.role() != Role.STOPPED && last > 0 && lag(status) > 0;
+        return isBehind ? Math.max(0, seconds(System.currentTimeMillis() - last)) : 0;
+    }
+
+    private static double seconds(long millis) {
+        return millis / 1_000.0;
+    }
+
+    private void disk() {
+        for (DiskSpace.Level level : DiskSpace.Level.values()) {
+            gauge(
+                    "paxos.disk.space.level",
+                    null,
+                    "1 for the current level of free disk space",
+                    Tags.of("level", MeterSet.tagValue(level)),
+                    s -> is(s.storage().disk().level() == level));
+            gauge(
+                    "paxos.disk.room",
+                    null,
+                    "Deprecated name of paxos.disk.space.level",
+                    Tags.of("level", MeterSet.tagValue(level)),
+                    s -> is(s.storage().disk().level() == level));
+        }
+        gauge(
+                "paxos.disk.usable",
+                "bytes",
+                "Usable free disk space",
+                s -> usable(s.storage().disk()));
+        total(
+                "paxos.journal.written",
+                "bytes",
+                "Bytes written to the journal",
+                s -> s.storage().durablePosition());
+        gauge(
+                "paxos.snapshot.slot",
+                null,
+                "Last slot in the latest snapshot",
+                s -> s.snapshot().slot());
+        gauge(
+                "paxos.snapshot.time",
+                "seconds",
+                "Time at which the latest snapshot was written, since the Unix epoch; 0 if there is none",
+                StatusGauges::snapshotTime);
+    }
+
+    private static double usable(DiskSpace disk) {
+        return disk.usableBytes() == Long.MAX_VALUE ? Double.POSITIVE_INFINITY : disk.usableBytes();
+    }
+
+    private static double snapshotTime(NodeStatus status) {
+        Instant time = status.snapshot().time();
+        return time == null ? 0 : seconds(time.toEpochMilli());
+    }
+
+    private void load() {
+        gauge(
+                "paxos.calls.pending",
+                null,
+                "Number of pending requests on this node, including those of remote clients",
+                s -> s.load().pendingCalls());
+        gauge(
+                "paxos.calls.waiting",
+                null,
+                "Deprecated name of paxos.calls.pending",
+                s -> s.load().pendingCalls());
+        gauge(
+                "paxos.calls.max",
+                null,
+                "Maximum number of pending requests (Limits.pendingCalls)",
+                s -> s.load().pendingCallsMax());
+        gauge(
+                "paxos.memory.used",
+                "bytes",
+                "Payload that the node holds in memory",
+                s -> s.load().memoryBytes());
+        gauge(
+                "paxos.memory.max",
+                "bytes",
+                "Maximum payload in memory (Limits.memoryBytes)",
+                s -> s.load().memoryBytesMax());
+        gauge("paxos.sessions", null, "Number of open sessions", s -> s.load().sessions());
+        total(
+                "paxos.frames.dropped",
+                null,
+                "Number of frames dropped because they were rejected or a queue was full",
+                s -> s.load().framesDropped());
+    }
+
+    private static int is(boolean fact) {
+        return fact ? 1 : 0;
+    }
+
+    private void gauge(String name, @Nullable String unit, String description, Function<NodeStatus, Number> value) {
+        gauge(name, unit, description, Tags.empty(), value);
+    }
+
+    private void gauge(
+            String name, @Nullable String unit, String description, Tags own, Function<NodeStatus, Number> value) {
+        meterSet.gauge(name, unit, description, own, () -> value.apply(node.status()));
+    }
+
+    private void total(String name, @Nullable String unit, String description, Function<NodeStatus, Number> value) {
+        meterSet.total(name, unit, description, () -> value.apply(node.status()));
+    }
+
+    /** Returns NaN for a stopped node, because its lack of connections does not indicate a problem with its peers. */
+    private static double reaches(NodeStatus status, int member) {
+        return status.role() == Role.STOPPED
+                ? Double.NaN
+                : is(status.peers().connected().contains(member));
+    }
+
+    /** Updates the peer gauges from the members in the status, unless a membership change has already been reported. */
+    synchronized void initPeerGauges() {
+        if (!hasSeenChange) {
+            keepPeers(node.status().membership().members());
+        }
+    }
+
+    /**
+     * Updates the peer gauges when a membership change is chosen. The status shows the change only after it has been
+     * applied.
+     */
+    synchronized void membersChanged(Set<Integer> members) {
+        hasSeenChange = true;
+        keepPeers(members);
+    }
+
+    /** Keeps one gauge for each other member. */
+    private void keepPeers(Collection<Integer> members) {
+        int self = node.status().node();
+        peers.entrySet().removeIf(peer -> {
+            boolean gone = !members.contains(peer.getKey());
+            if (gone) {
+                meterSet.remove(peer.getValue());
+            }
+            return gone;
+        });
+        for (int member : members) {
+            if (member != self && !peers.containsKey(member)) {
+                peers.put(
+                        member,
+                        meterSet.gauge(
+                                PEER_CONNECTED,
+                                null,
+                                "1 if the node can reach the member",
+                                Tags.of("peer", Integer.toString(member)),
+                                () -> reaches(node.status(), member)));
+            }
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package dev.multipaxos;
+
+import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.Transport;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The configured identity and addresses of a node or a host.
+ *
+ * @param kind "node" or "host", for use in messages
+ * @param membership the initial members, or null if the node joins a running cluster or no members were configured
+ * @param joinConfig the settings for joining a running cluster, or null if the node does not join one
+ * @param bind the listen address, or null to listen on the node's own address
+ */
+record MemberIdentityConfig(
+        String kind,
+        int id,
+        @Nullable Membership membership,
+        @Nullable JoinConfig joinConfig,
+        @Nullable String bind) {
+
+    Membership initialMembers() {
+        return membership == null ? Membership.of(List.of()) : membership;
+    }
+
+    /** {@return the listen address} The configuration must be valid. */
+    String listensOn() {
+        return bind != null ? bind : address();
+    }
+
+    /** {@return the address that peers connect to} The configuration must be valid. */
+    String address() {
+        return joinConfig != null
+                ? joinConfig.address()
+                : initialMembers().members().stream()
+                        .filter(member -> member.id() == id)
+                        .findFirst()
+                        .orElseThrow()
+                        .address();
+    }
+
+    /** {@return a mutable list of the problems with the membership, the storage and the transport} */
+    List<String> problems(@Nullable DurableStorage storage, @Nullable Transport transport) {
+        List<String> problems = new ArrayList<>();
+        if (joinConfig != null) {
+            problems.addAll(joinProblems(joinConfig));
+        } else if (membership == null) {
+            problems.add("member(id, membership) is missing: specify the id of this " + kind
+                    + " and the initial members, or use join(…) if the cluster is already running");
+        } else {
+            problems.addAll(membership.problems());
+            if (membership.members().stream().noneMatch(member -> member.id() == id)) {
+                problems.add(kind + " " + id + " is not among the members " + membership.members());
+            }
+        }
+        if (storage == null) {
+            problems.add("storage(…) is missing: configure the " + kind + " with a FileStorage");
+        }
+        if (transport == null) {
+            problems.add("transport(…) is missing: configure the " + kind + " with a NettyTransport");
+        }
+        return problems;
+    }
+
+    /** {@return the problems with the listen address} */
+    List<String> bindProblems() {
+        String problem = bind == null ? "" : Membership.addressProblem(bind);
+        return problem.isEmpty() ? List.of() : List.of("bind: " + problem);
+    }
+
+    private List<String> joinProblems(JoinConfig wanted) {
+        List<String> problems = new ArrayList<>();
+        if (id < 0) {
+            problems.add(kind + " id " + id + " must be positive");
+        }
+        String own = Address.remoteProblem(wanted.address());
+        if (!own.isEmpty()) {
+            problems.add("join: this " + kind + "'s address: " + own);
+        }
+        String zone = Member.zoneProblem(wanted.zone());
+        if (!zone.isEmpty()) {
+            problems.add("join: " + zone);
+        }
+        if (wanted.seeds().isEmpty()) {
+            problems.add("join: specify the address of at least one member");
+        }
+        for (String seed : wanted.seeds()) {
+            String problem = Address.remoteProblem(seed);
+            if (!problem.isEmpty()) {
+                problems.add("join: member at '" + seed + "': " + problem);
+            }
+        }
+        return problems;
+    }
+}

@@ -1,0 +1,129 @@
+package dev.multipaxos.core;
+
+import java.util.List;
+
+/**
+ * Transfers leadership to another member without waiting for an election timeout ({@code docs/internals/protocol.md}
+ * §9). The leader stops proposing and stops serving reads from its lease. Once all pending slots are chosen, it
+ * instructs the most up-to-date member to campaign. If that takes too long, this node resumes leading. An instance is
+ * owned by its {@link Replica}.
+ */
+final class LeadershipTransfer {
+
+    /**
+     * The complete state as an immutable value.
+     *
+     * @param to the target, or 0 for the most up-to-date member
+     * @param except the members that cannot take over
+     * @param remainingTicks the ticks until this node resumes leading, or 0 if no transfer is in progress
+     */
+    record State(int to, List<Integer> except, int remainingTicks) implements ReplicaState.Part {}
+
+    private final int self;
+    private final Parameters parameters;
+    private final Members members;
+    private final Learner learner;
+    private final Proposer proposer;
+    private final Election election;
+    private final CatchUp catchUp;
+    private int to;
+    private List<Integer> except = List.of();
+    private int remainingTicks;
+
+    LeadershipTransfer(
+            int self,
+            Parameters parameters,
+            Members members,
+            Learner learner,
+            Proposer proposer,
+            Election election,
+            CatchUp catchUp) {
+        this.self = self;
+        this.parameters = parameters;
+        this.members = members;
+        this.learner = learner;
+        this.proposer = proposer;
+        this.election = election;
+        this.catchUp = catchUp;
+    }
+
+    boolean isInProgress() {
+        return remainingTicks > 0;
+    }
+
+    /** Starts a transfer, unless one is in progress or no member is eligible. */
+    void begin(int wanted, List<Integer> unable) {
+        if (isInProgress()) {
+            return;
+        }
+        to = wanted;
+        except = unable;
+        if (eligibleSuccessors() == 0) {
+            abandon();
+        } else {
+            remainingTicks = parameters.electionTicks();
+            proposer.close();
+        }
+    }
+
+    /** Ends the transfer, because another member leads or this node resumes leading. */
+    void abandon() {
+        to = 0;
+        except = List.of();
+        remainingTicks = 0;
+        proposer.open();
+    }
+
+    /** Advances by one tick. Returns whether the transfer has just timed out, so that this node resumes leading. */
+    boolean onTick() {
+        if (!isInProgress() || --remainingTicks > 0) {
+            return false;
+        }
+        abandon();
+        return true;
+    }
+
+    /** Returns the seats of the eligible successors, which must be voters for the next slot. */
+    private long eligibleSuccessors() {
+        long eligibleSuccessors = members.of(learner.chosenUpTo() + 1).seats() & ~members.bit(self);
+        for (int node : except) {
+            eligibleSuccessors &= ~members.bit(node);
+        }
+        return to == 0 ? eligibleSuccessors : eligibleSuccessors & members.bit(to);
+    }
+
+    /**
+     * Selects the successor: the most up-to-date eligible member that has responded since the last heartbeat and lags
+     * by fewer than α slots.
+     *
+     * @return the successor's id, or 0 if it is too early
+     */
+    int selectSuccessor() {
+        if (!isInProgress() || !proposer.isRecovered() || proposer.slotIn() > learner.chosenUpTo() + 1) {
+            return 0;
+        }
+        int selectSuccessor = 0;
+        long furthest = learner.chosenUpTo() - parameters.alpha();
+        for (long left = eligibleSuccessors() & election.heard(); left != 0; left &= left - 1) {
+            int seat = Long.numberOfTrailingZeros(left);
+            if (catchUp.knownOf(seat) > furthest) {
+                furthest = catchUp.knownOf(seat);
+                selectSuccessor = members.node(seat);
+            }
+        }
+        return selectSuccessor;
+    }
+
+    State state() {
+        return new State(to, except, remainingTicks);
+    }
+
+    void restore(State state) {
+        to = state.to();
+        except = state.except();
+        remainingTicks = state.remainingTicks();
+        if (isInProgress()) {
+            proposer.close();
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package dev.multipaxos.core;
+
+import java.util.List;
+
+/**
+ * The voters for a range of slots, identified by seat ({@link Members}). Votes from other seats do not count.
+ *
+ * @param seats one bit per voter
+ * @param quorums the quorum sizes, in members or in zones
+ * @param zones the seats of each zone; empty if quorums count individual members
+ */
+record VoterSet(long seats, Quorums quorums, List<Long> zones) {
+
+    /** Creates an electorate without zones. */
+    VoterSet(long seats, Quorums quorums) {
+        this(seats, quorums, List.of());
+    }
+
+    /** Counts the zones in which more than half of the members have voted ({@code docs/internals/membership.md} §6). */
+    static int count(List<Long> zones, long votes) {
+        int count = 0;
+        for (int i = 0; i < zones.size(); i++) {
+            long zone = zones.get(i);
+            count += 2 * Long.bitCount(votes & zone) > Long.bitCount(zone) ? 1 : 0;
+        }
+        return count;
+    }
+
+    /** Returns whether the votes can elect a leader for these slots, that is, intersect every phase-2 quorum. */
+    boolean isPhase1Quorum(long votes) {
+        if (!zones.isEmpty()) {
+            return count(zones, votes) >= quorums.phase1();
+        }
+        return Long.bitCount(votes & seats) >= quorums.phase1();
+    }
+
+    /** Returns whether the votes choose a value in one of these slots. */
+    boolean isPhase2Quorum(long votes) {
+        if (!zones.isEmpty()) {
+            return count(zones, votes) >= quorums.phase2();
+        }
+        return Long.bitCount(votes & seats) >= quorums.phase2();
+    }
+}

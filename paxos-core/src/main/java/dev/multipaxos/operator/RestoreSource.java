@@ -1,0 +1,78 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.core.Record;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import java.io.Closeable;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The source of a restore: the history that a cluster had chosen up to some slot, as a snapshot and the log after it.
+ */
+interface RestoreSource extends Closeable {
+
+    /** Receives the chosen slots in order. */
+    interface Visitor {
+        /** {@return whether to continue with the next slot} */
+        boolean chosen(Record.Chosen slot) throws IOException;
+    }
+
+    /** {@return the cluster's bootstrap configuration} */
+    BootstrapConfig founding();
+
+    /** {@return the id of the member that the data comes from} */
+    int node();
+
+    /** {@return whether some slots may count as chosen only because this member voted for them} */
+    boolean isRescued();
+
+    /** {@return the last slot of the snapshot; 0 if there is none, and the log begins with the first slot} */
+    long snapshotSlot();
+
+    /** {@return the log time after the last slot of the snapshot} */
+    long snapshotTimeMillis();
+
+    /**
+     * {@return the snapshot's content from its start, or null if there is no snapshot} The caller closes the stream.
+     */
+    @Nullable
+    InputStream snapshot() throws IOException;
+
+    /**
+     * Passes the slots after the snapshot to the visitor, up to the first gap. This method may be called repeatedly.
+     */
+    void log(Visitor visitor) throws IOException;
+
+    /**
+     * {@return a human-readable description of the missing slots, or an empty string} The result is valid after {@link
+     * #log} has reached the end of the log.
+     */
+    String missing();
+
+    /** {@return other warnings for the operator} The result is valid after a call to {@link #log}. */
+    List<String> warnings();
+
+    /** {@return a time before which all acknowledged commands are included, unless slots are {@link #missing}} */
+    default long completeMillis() {
+        return 0;
+    }
+
+    /** {@return the id of the cluster} */
+    default long cluster() {
+        return BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(founding()));
+    }
+
+    /** {@return a stream whose {@code close} method closes the given resource} */
+    static InputStream closing(InputStream in, Closeable resource) {
+        return new FilterInputStream(in) {
+            @Override
+            public void close() throws IOException {
+                resource.close();
+            }
+        };
+    }
+}

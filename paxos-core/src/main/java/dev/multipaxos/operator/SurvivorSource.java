@@ -1,0 +1,251 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.SlotRanges;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.execution.SnapshotInput;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A restore source that reads the storage of the best surviving member. The values that the member voted for count as
+ * chosen, up to the first slot without a vote. A majority may have voted for the same values, and a client may have
+ * received an acknowledgment.
+ */
+final class SurvivorSource implements RestoreSource {
+    /** The amount of log that is read in one call. */
+    private static final int READ_BYTES = 4 << 20;
+
+    private final DurableStorage storage;
+    private final BootstrapConfig founding;
+    private final int node;
+    private final int group;
+    private final SnapshotStore.@Nullable Id snapshot;
+    private final long snapshotTimeMillis;
+    private final long last;
+    private final long chosenUpTo;
+    private final String refusal;
+
+    /**
+     * Opens a storage in the same way as node startup does, so the storage must not be in use.
+     *
+     * @throws IOException if the storage cannot be read or lacks required data
+     */
+    SurvivorSource(DurableStorage storage) throws IOException {
+        this.storage = storage;
+        Bytes stored = storage.foundingRecord();
+        if (stored == null || stored.length() == 0) {
+            throw new IOException(storage + " is empty");
+        }
+        try {
+            this.founding = BootstrapConfigCodec.decode(stored);
+        } catch (WireException e) {
+            throw new IOException(storage + ": " + e.getMessage(), e);
+        }
+        if (founding.group() == BootstrapConfig.CATALOG) {
+            throw new IOException(
+                    storage + " belongs to a PaxosHost: only the storage of a PaxosNode can be recovered");
+        }
+        this.node = storage.node();
+        this.group = founding.group();
+        storage.open(node, stored);
+        try {
+            this.refusal = refusal(storage);
+            Votes votes = new Votes();
+            storage.replay(votes);
+            long needed = Math.max(storage.trimmedUpTo(group), votes.installed);
+            this.snapshot = newest(storage.snapshots(), needed, votes);
+            if (snapshotSlot() < needed) {
+                throw new IOException(storage + " contains the log from slot " + (needed + 1)
+                        + " but no snapshot of the earlier slots. That state is either in the state machine's"
+                        + " own store or lost. Use another member or a backup");
+            }
+            this.snapshotTimeMillis = snapshot == null ? 0 : timeOf(snapshot);
+            this.last = votes.lastFrom(snapshotSlot());
+            this.chosenUpTo = Math.max(votes.chosenUpTo, snapshotSlot());
+        } catch (Throwable failure) {
+            storage.close();
+            throw failure;
+        }
+    }
+
+    /**
+     * Returns the snapshot to restore from. An unverified snapshot is used if the log does not reach its slot. Such a
+     * snapshot came from a member that was further ahead, and this member's earlier votes may not have been chosen.
+     */
+    private SnapshotStore.@Nullable Id newest(SnapshotStore snapshots, long needed, Votes votes) throws IOException {
+        SnapshotStore.Id counts = snapshots.latest(group);
+        SnapshotStore.Id onTrial = snapshots.onTrial(group);
+        long slot = counts == null ? 0 : counts.slot();
+        boolean isLess =
+                slot < needed || (onTrial != null && onTrial.slot() > Math.min(votes.chosenUpTo, votes.lastFrom(slot)));
+        return isLess && onTrial != null ? onTrial : counts;
+    }
+
+    private static String refusal(DurableStorage storage) throws IOException {
+        String why = Requirement.decode(storage.required()).refusal();
+        return why.isEmpty()
+                ? ""
+                : storage + " was refused while its cluster was running, so another member or a backup may be a"
+                        + " better source: " + why;
+    }
+
+    /** Collects the slots that the journal has records for. */
+    private final class Votes implements DurableStorage.RecordVisitor {
+        private SlotRanges slots = SlotRanges.EMPTY;
+        private SlotRanges lost = SlotRanges.EMPTY;
+        private long chosenUpTo;
+        // An installed snapshot replaced the slots up to here, so their chosen values are unknown.
+        private long installed;
+
+        @Override
+        public void record(int of, int kind, long slotFrom, long slotTo, Bytes body) throws WireException {
+            if (of != group || RecordCodec.isRuntimes(kind)) {
+                return;
+            }
+            Record record = RecordCodec.decode(kind, body);
+            if (record instanceof Record.Accepted || record instanceof Record.Chosen) {
+                slots = slots.with(slotTo, slotTo);
+            } else if (record instanceof Record.ChosenUpTo prefix) {
+                chosenUpTo = Math.max(chosenUpTo, prefix.slot());
+            } else if (record instanceof Record.Installed other) {
+                installed = Math.max(installed, other.slot());
+            }
+        }
+
+        @Override
+        public void damaged(int of, long slotFrom, long slotTo, long promisedRound, int promisedNode) {
+            if (of == group && slotTo > 0) {
+                // The lost records may include the last vote in these slots.
+                lost = lost.with(Math.max(1, slotFrom), slotTo);
+            }
+        }
+
+        long lastFrom(long base) {
+            long slot = base;
+            while (slots.containsAll(slot + 1, slot + 1) && !lost.containsAll(slot + 1, slot + 1)) {
+                slot++;
+            }
+            return slot;
+        }
+    }
+
+    private long timeOf(SnapshotStore.Id id) throws IOException {
+        try (InputStream in = open(id)) {
+            return SnapshotCodec.readHeader(in).logTimeMillis();
+        }
+    }
+
+    private InputStream open(SnapshotStore.Id id) throws IOException {
+        SnapshotStore.Reader reader = storage.snapshots().open(id);
+        if (reader == null) {
+            throw new StorageException(
+                    StorageException.Code.MISSING_FILE,
+                    "the snapshot of slot " + id.slot() + " no longer exists",
+                    null);
+        }
+        try {
+            SnapshotStore.verify(reader);
+        } catch (Throwable failure) {
+            reader.close();
+            throw failure;
+        }
+        return RestoreSource.closing(new SnapshotInput(reader), reader);
+    }
+
+    @Override
+    public BootstrapConfig founding() {
+        return founding;
+    }
+
+    @Override
+    public int node() {
+        return node;
+    }
+
+    @Override
+    public boolean isRescued() {
+        return true;
+    }
+
+    @Override
+    public long snapshotSlot() {
+        return snapshot == null ? 0 : snapshot.slot();
+    }
+
+    @Override
+    public long snapshotTimeMillis() {
+        return snapshotTimeMillis;
+    }
+
+    @Override
+    public List<String> warnings() {
+        return refusal.isEmpty() ? List.of() : List.of(refusal);
+    }
+
+    @Override
+    public String missing() {
+        return last >= chosenUpTo
+                ? ""
+                : "slots up to " + chosenUpTo + " were chosen, but " + storage + " has lost slot " + (last + 1);
+    }
+
+    @Override
+    public @Nullable InputStream snapshot() throws IOException {
+        return snapshot == null ? null : open(snapshot);
+    }
+
+    @Override
+    public void log(Visitor visitor) throws IOException {
+        long next = snapshotSlot() + 1;
+        while (next <= last) {
+            Map<Long, Value> values = new HashMap<>(); // The last record of each slot wins.
+            long readTo =
+                    Math.min(last, storage.read(group, next, last, READ_BYTES, new DurableStorage.RecordVisitor() {
+                        @Override
+                        public void record(int of, int kind, long slotFrom, long slotTo, Bytes body)
+                                throws WireException {
+                            Record record = RecordCodec.decode(kind, body);
+                            if (record instanceof Record.Accepted vote) {
+                                values.put(vote.slot(), vote.value());
+                            } else if (record instanceof Record.Chosen choice) {
+                                values.put(choice.slot(), choice.value());
+                            }
+                        }
+
+                        @Override
+                        public void damaged(int of, long slotFrom, long slotTo, long promisedRound, int promisedNode) {}
+                    }));
+            if (readTo < next) {
+                throw new IOException(storage + " lost slot " + next + " during the restore");
+            }
+            for (; next <= readTo; next++) {
+                Value value = values.get(next);
+                if (value == null) {
+                    throw new IOException(storage + " lost slot " + next + " during the restore");
+                } else if (!visitor.chosen(new Record.Chosen(next, value))) {
+                    return;
+                }
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        storage.close();
+    }
+}

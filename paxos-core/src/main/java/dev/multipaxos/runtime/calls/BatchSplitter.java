@@ -1,0 +1,131 @@
+package dev.multipaxos.runtime.calls;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.Commands;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Received commands, validated and split at command boundaries into pieces that fit into a batch. The bytes are copied
+ * only if most of them are rejected, so that a few bytes do not retain a large frame.
+ *
+ * @param batchSplitter the pieces; each is within the size limit or holds a single command
+ * @param count the number of commands in all pieces
+ * @param refused the rejected commands, which are in no piece
+ * @param sessions the session of each run of consecutive commands from one session
+ */
+record BatchSplitter(List<Piece> batchSplitter, int count, List<Refused> refused, List<Long> sessions) {
+
+    /**
+     * Consecutive commands.
+     *
+     * @param commands the commands, in the layout of {@link Commands}
+     */
+    record Piece(Bytes commands, int count) {}
+
+    /**
+     * A command that must not enter the log.
+     *
+     * @param why the human-readable reason, truncated because it may come from the application
+     */
+    record Refused(long session, long sequence, String why) {
+        private static final int WHY_CHARS_MAX = 500;
+
+        Refused {
+            why = why.length() <= WHY_CHARS_MAX ? why : why.substring(0, WHY_CHARS_MAX);
+        }
+    }
+
+    /** Decides which commands may enter the log. */
+    interface CommandValidator {
+        /** {@return the reason for rejecting a command; null if it is accepted} */
+        @Nullable
+        String problem(CommandReader command);
+    }
+
+    /**
+     * Validates and splits commands.
+     *
+     * @param command a reader that is positioned before the first command
+     * @param pieceBytesMax the maximum size of a piece
+     * @param validator decides which commands are rejected
+     */
+    static BatchSplitter of(CommandReader command, int pieceBytesMax, CommandValidator validator) {
+        Bytes commands = command.commands();
+        Cutter cutter = new Cutter(commands, pieceBytesMax, validator);
+        while (command.next()) {
+            cutter.next(command);
+        }
+        cutter.cut();
+        BatchSplitter batchSplitter = new BatchSplitter(cutter.pieces, cutter.total, cutter.refused, cutter.sessions);
+        return 2 * batchSplitter.bytes() < commands.length() ? batchSplitter.copied() : batchSplitter;
+    }
+
+    private BatchSplitter copied() {
+        List<Piece> own = batchSplitter.stream()
+                .map(piece -> new Piece(Bytes.wrap(piece.commands().toArray()), piece.count()))
+                .toList();
+        return new BatchSplitter(own, count, refused, sessions);
+    }
+
+    /** Returns the total size of the pieces. */
+    int bytes() {
+        int bytes = 0;
+        for (Piece piece : batchSplitter) {
+            bytes += piece.commands().length();
+        }
+        return bytes;
+    }
+
+    private static final class Cutter {
+        private final Bytes commands;
+        private final int pieceBytesMax;
+        private final CommandValidator validator;
+        private final List<Piece> pieces = new ArrayList<>(1); // usually one piece, one session and no rejections
+        private final List<Refused> refused = new ArrayList<>(0);
+        private final List<Long> sessions = new ArrayList<>(1);
+        private int from;
+        private int to;
+        private int count;
+        private int total;
+        private long lastSession;
+
+        Cutter(Bytes commands, int pieceBytesMax, CommandValidator validator) {
+            this.commands = commands;
+            this.pieceBytesMax = pieceBytesMax;
+            this.validator = validator;
+        }
+
+        void next(CommandReader command) {
+            int bytes = command.bytes();
+            String problem = validator.problem(command);
+            if (problem != null) {
+                cut();
+                to += bytes;
+                from = to;
+                refused.add(new Refused(command.session(), command.sequence(), problem));
+                return;
+            }
+            if (to > from && to - from + bytes > pieceBytesMax) {
+                cut();
+            }
+            to += bytes;
+            count++;
+            if (command.session() != lastSession || sessions.isEmpty()) {
+                lastSession = command.session();
+                sessions.add(lastSession);
+            }
+        }
+
+        void cut() {
+            if (to > from) {
+                pieces.add(new Piece(commands.slice(from, to - from), count));
+                total += count;
+                from = to;
+                count = 0;
+            }
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package dev.multipaxos.runtime.calls;
+
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * The pending calls that this node has forwarded to the leader. They are limited to a few megabytes, because all nodes
+ * resend their pending calls to a new leader and must not overload it. Owned by the event loop.
+ */
+public final class ForwardedProposals {
+
+    private static final long BYTES_MAX = 8 << 20;
+
+    private final Set<ProposeCall<?>> calls = new LinkedHashSet<>();
+    private long bytes;
+
+    /** Records that a call is being sent. Returns false if it must wait for other calls to complete. */
+    public boolean add(ProposeCall<?> call) {
+        if (calls.contains(call)) {
+            return true;
+        }
+        if (bytes >= BYTES_MAX) {
+            return false;
+        }
+        calls.add(call);
+        bytes += call.payload().length();
+        return true;
+    }
+
+    /** Removes the calls that have completed or are no longer in flight. */
+    public void forgetEnded() {
+        calls.removeIf(call -> {
+            boolean gone = call.isOver() || !call.isInFlight();
+            bytes -= gone ? call.payload().length() : 0;
+            return gone;
+        });
+    }
+
+    /** Removes all calls, because they are resent after a leader change. */
+    public void clear() {
+        calls.clear();
+        bytes = 0;
+    }
+}

@@ -1,0 +1,48 @@
+package dev.multipaxos.runtime.calls;
+
+import java.util.function.LongSupplier;
+
+/**
+ * The last confirmed read index and the time at which it was requested, which bound the staleness of this node's state.
+ * Owned by the event loop.
+ */
+final class LastReadIndex {
+
+    private final LongSupplier nanoTime;
+    private boolean ever;
+    private long slot;
+    private long askedNanos;
+
+    LastReadIndex(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    /** Keeps the confirmation that was requested last, regardless of the order of the responses. */
+    void note(long confirmedSlot, long whenAskedNanos) {
+        if (!ever || whenAskedNanos - askedNanos > 0) {
+            ever = true;
+            slot = confirmedSlot;
+            askedNanos = whenAskedNanos;
+        }
+    }
+
+    /** {@return the read index} A node that has executed it has seen every command acknowledged before the request. */
+    long slot() {
+        return slot;
+    }
+
+    boolean isYounger(long ageNanos) {
+        return ever && nanoTime.getAsLong() - askedNanos <= ageNanos;
+    }
+
+    /** Describes the staleness for the error message of a read with a maximum age; empty for other reads. */
+    String tooOld(long ageNanos) {
+        if (ageNanos == 0) {
+            return "";
+        }
+        return ever
+                ? "; the state of this node may be " + (nanoTime.getAsLong() - askedNanos) / 1_000_000
+                        + " ms old, and the read allows " + ageNanos / 1_000_000 + " ms"
+                : ", and the state of this node has not been confirmed since it started";
+    }
+}

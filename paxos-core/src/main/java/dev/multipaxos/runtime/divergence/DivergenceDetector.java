@@ -1,0 +1,264 @@
+package dev.multipaxos.runtime.divergence;
+
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.runtime.execution.IntervalDigest;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.wire.peer.ControlMessage.CopyDigest;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Detects replica divergence by comparing the members' digests ({@code docs/decisions/0043-copies-that-reportDivergence.md}).
+ * Only a member that differs from a majority stops. Each member makes that decision for itself, and only reports the
+ * divergence of others. Owned by the event loop.
+ */
+public final class DivergenceDetector {
+    private static final Logger LOG = NodeLog.of(DivergenceDetector.class);
+
+    /** The number of intervals that are kept for members that lag or have not reported. */
+    private static final int KEPT = 8;
+
+    /** The minimum interval between reports of the same divergence: one hour. */
+    private static final long AGAIN_NANOS = 3_600_000_000_000L;
+
+    private static final String CAUSES =
+            "Either a machine has faulty memory, or the state machine is not deterministic and depends on a"
+                    + " clock, random numbers or its environment (docs/guide/differing-copies.md)";
+
+    /** The operations that the node provides. */
+    public interface Context {
+        /** {@return the members that are not known to be witnesses} */
+        Set<Integer> holders();
+
+        /** Sends a digest to all peers that support digests. */
+        void broadcast(CopyDigest digest);
+
+        /** Stops the node, and prevents its storage from being used again. */
+        void stop(StorageRefused why);
+
+        /** Reports a divergence that does not stop this node. */
+        void reportDivergence(String what);
+    }
+
+    /** The kind of digest that is compared. */
+    private enum Part {
+        ANSWERS,
+        STATE;
+
+        private @Nullable Long of(CopyDigest digest) {
+            if (this == ANSWERS) {
+                return digest.commands() == 0 ? null : digest.answers();
+            }
+            return digest.state().isPresent() ? digest.state().getAsLong() : null;
+        }
+    }
+
+    /** Members that reported the same digest. */
+    private record DigestGroup(long value, List<Integer> nodes) {}
+
+    /** A disagreement between members. */
+    private record Difference(Part part, IntervalDigest own, List<DigestGroup> digestGroups, Round round) {
+
+        String text(int self) {
+            String where = part == Part.STATE
+                    ? "the state after slot " + own.upTo()
+                    : "the results of slots " + own.from() + " to " + own.upTo();
+            StringJoiner values = new StringJoiner(", ", "members differ in " + where + ": nodes ", "");
+            digestGroups.forEach(
+                    digestGroup -> values.add(digestGroup.nodes + " computed " + Long.toHexString(digestGroup.value)));
+            if (part == Part.STATE) {
+                return values.toString();
+            }
+            int other = digestGroups.stream()
+                    .filter(digestGroup -> !digestGroup.nodes.contains(self))
+                    .findFirst()
+                    .orElseThrow()
+                    .nodes
+                    .get(0);
+            return values + ". The first differing result is that of "
+                    + own.firstDifference(Objects.requireNonNull(round.digests.get(other)));
+        }
+    }
+
+    /** The digests that were reported for one interval. */
+    private static final class Round {
+        private final TreeMap<Integer, CopyDigest> digests = new TreeMap<>();
+        private @Nullable IntervalDigest own;
+        private long ownNanos;
+        private boolean judged; // no more digests are awaited
+    }
+
+    private final int self;
+    private final BuildFingerprint program;
+    private final long timeoutNanos;
+    private final Context context;
+    private final TreeMap<Long, Round> rounds = new TreeMap<>(); // by the last slot of the interval
+    private final Set<Part> agreed = EnumSet.noneOf(Part.class); // the parts that have matched a majority in this run
+    private final Map<String, Long> reportedNanos = new HashMap<>(); // when each grouping of members was last logged
+    private boolean stopping;
+
+    /**
+     * Creates the detector.
+     *
+     * @param program the fingerprint of the code that this node runs
+     * @param timeoutNanos how long to wait for members that report no digest
+     */
+    public DivergenceDetector(int self, BuildFingerprint program, long timeoutNanos, Context context) {
+        this.self = self;
+        this.program = program;
+        this.timeoutNanos = timeoutNanos;
+        this.context = context;
+    }
+
+    /** Handles an interval that this node has executed. */
+    public void onInterval(IntervalDigest interval, long nowNanos) {
+        CopyDigest digest = interval.digest(program.id());
+        context.broadcast(digest);
+        Round round = round(interval.upTo());
+        round.own = interval;
+        round.ownNanos = nowNanos;
+        recordDigest(self, digest, round, nowNanos);
+    }
+
+    /**
+     * Resets earlier agreement after a snapshot is restored. Like a restart, a restore may change the order in which
+     * equal state is encoded.
+     */
+    public void restored() {
+        agreed.clear();
+    }
+
+    /** Handles another member's digest. */
+    public void onDigest(int from, CopyDigest digest, long nowNanos) {
+        recordDigest(from, digest, round(digest.upTo()), nowNanos);
+    }
+
+    /** Evaluates the intervals whose wait has timed out. */
+    public void sweep(long nowNanos) {
+        for (Round round : rounds.values()) {
+            if (!round.judged && round.own != null && nowNanos - round.ownNanos >= timeoutNanos) {
+                round.judged = true;
+                judge(round, nowNanos);
+            }
+        }
+    }
+
+    private Round round(long upTo) {
+        Round round = rounds.computeIfAbsent(upTo, slot -> new Round());
+        if (rounds.size() > KEPT) {
+            rounds.pollFirstEntry(); // this may remove the round that was just added
+        }
+        return round;
+    }
+
+    private void recordDigest(int node, CopyDigest digest, Round round, long nowNanos) {
+        round.digests.put(node, digest);
+        if (round.own != null && round.digests.keySet().containsAll(context.holders())) {
+            round.judged = true;
+            rounds.remove(digest.upTo());
+        }
+        judge(round, nowNanos);
+    }
+
+    private void judge(Round round, long nowNanos) {
+        IntervalDigest own = round.own;
+        if (own == null || stopping) {
+            return;
+        }
+        for (Part part : Part.values()) {
+            if (part.of(own.digest(program.id())) != null && !stopping) {
+                judge(part, own, round, nowNanos);
+            }
+        }
+    }
+
+    private void judge(Part part, IntervalDigest own, Round round, long nowNanos) {
+        List<DigestGroup> digestGroups = digestGroups(round, part);
+        DigestGroup most = majority(digestGroups);
+        boolean agrees = most != null && most.nodes.contains(self);
+        if (agrees) {
+            agreed.add(part);
+        }
+        if (digestGroups.size() == 1 || (most == null && !round.judged)) {
+            return;
+        }
+        Difference difference = new Difference(part, own, digestGroups, round);
+        if (agrees) {
+            report(difference, "Members that differ from the majority stop, or log why they continue", nowNanos);
+        } else if (most == null) {
+            report(difference, "No majority agrees, so no member stops", nowNanos);
+        } else if (program.isKnown() && agreed.contains(part)) {
+            stop(difference);
+        } else { // another run may encode equal state differently, for example by object identity or host name
+            report(
+                    difference,
+                    "Node " + self + " continues although the majority disagrees with it, because "
+                            + (program.isKnown()
+                                    ? "it has not agreed with them at any time since it was started"
+                                    : "it is not known whether they run the same classes"),
+                    nowNanos);
+        }
+    }
+
+    /** {@return the members that run the same program, grouped by digest} */
+    private List<DigestGroup> digestGroups(Round round, Part part) {
+        Map<Long, DigestGroup> digestGroups = new LinkedHashMap<>();
+        round.digests.forEach((node, digest) -> {
+            Long value = part.of(digest);
+            if (value != null && digest.program() == program.id()) {
+                digestGroups
+                        .computeIfAbsent(value, other -> new DigestGroup(value, new ArrayList<>()))
+                        .nodes
+                        .add(node);
+            }
+        });
+        return List.copyOf(digestGroups.values());
+    }
+
+    /** {@return the group that holds a majority of all members with state, counting those that have not reported} */
+    private @Nullable DigestGroup majority(List<DigestGroup> digestGroups) {
+        Set<Integer> holders = context.holders();
+        for (DigestGroup digestGroup : digestGroups) {
+            if (2 * digestGroup.nodes.stream().filter(holders::contains).count() > holders.size()) {
+                return digestGroup;
+            }
+        }
+        return null;
+    }
+
+    private void report(Difference difference, String what, long nowNanos) {
+        String who = difference.part
+                + difference.digestGroups.stream()
+                        .map(DigestGroup::nodes)
+                        .toList()
+                        .toString();
+        Long before = reportedNanos.get(who);
+        if (before != null && nowNanos - before < AGAIN_NANOS) {
+            return;
+        }
+        reportedNanos.put(who, nowNanos);
+        String text = "node " + self + ": " + difference.text(self) + ". " + what + ". " + CAUSES;
+        LOG.error(text);
+        context.reportDivergence(text);
+    }
+
+    private void stop(Difference difference) {
+        stopping = true;
+        context.stop(new StorageRefused(
+                StorageRefused.Reason.DIFFERENT_STATE,
+                "node " + self + " has diverged from the majority: " + difference.text(self) + ". " + CAUSES
+                        + ". The directory of node " + self
+                        + " may also hold the wrong state, and will not be used again: replace the node with"
+                        + " members().replace(" + self + ", …)"));
+    }
+}

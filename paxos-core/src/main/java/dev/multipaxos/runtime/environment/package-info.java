@@ -1,0 +1,5 @@
+/** The services that a host provides to each of its groups. Internal. */
+@NullMarked
+package dev.multipaxos.runtime.environment;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,47 @@
+package dev.multipaxos.runtime.execution;
+
+import dev.multipaxos.StateMachine;
+import java.time.Instant;
+
+/**
+ * A position in the log. All commands of a slot share one instance, because an allocation per command would cost more
+ * than the session bookkeeping.
+ */
+final class ApplyContext implements StateMachine.Context {
+
+    private final long slot;
+    private final Instant logTime;
+    private final int version;
+    long session; // the session of the command being executed; 0 if there is none
+
+    ApplyContext(long slot, Instant logTime, int version) {
+        this.slot = slot;
+        this.logTime = logTime;
+        this.version = version;
+    }
+
+    @Override
+    public long slot() {
+        return slot;
+    }
+
+    @Override
+    public Instant logTime() {
+        return logTime;
+    }
+
+    @Override
+    public int version() {
+        return version;
+    }
+
+    @Override
+    public long session() {
+        return session;
+    }
+
+    @Override
+    public String toString() {
+        return "slot " + slot + " at " + logTime;
+    }
+}

@@ -1,0 +1,17 @@
+package dev.multipaxos.runtime.execution;
+
+/** Delivers the results of executed commands to their callers. Called by the apply thread. */
+public interface CompletionSink extends ResultSink {
+
+    /** Sets the slot to which the following results belong. */
+    void executes(long slot);
+
+    /** Reports that a snapshot has replaced some slots. The results of their commands are not delivered. */
+    void skipped();
+
+    /** Sends the batched results, because no more are expected for now. */
+    void flush();
+
+    /** {@return the last slot for which a result was delivered to a caller} Any thread may call this. */
+    long answeredUpTo();
+}

@@ -1,0 +1,215 @@
+package dev.multipaxos.runtime.execution;
+
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.wire.peer.ControlMessage.CopyDigest;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+
+/**
+ * Computes digests of the state machine's results and state for each interval of the log, so that members can detect
+ * divergence ({@code docs/decisions/0043-copies-that-differ.md}). Interval boundaries follow from log time, and so are
+ * the same on every member.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class DigestAccumulator {
+    private static final Logger LOG = NodeLog.of(DigestAccumulator.class);
+
+    /** A fixed hash for each byte value. */
+    private static final long[] NUMBERS = new long[256];
+
+    static {
+        for (int i = 0; i < NUMBERS.length; i++) {
+            NUMBERS[i] = mix(i + 1);
+        }
+    }
+
+    /**
+     * The application's digest may use at most 1 / {@code DIGEST_SHARE} of the apply thread's time, so that a lagging
+     * member still makes progress.
+     */
+    private static final int DIGEST_SHARE = 10;
+
+    private final StateMachine<?, ?> machine;
+    private final long millis;
+    private final TimeSource time;
+    private final Consumer<IntervalDigest> ended;
+
+    private boolean isWhole; // this node has executed every slot of the current interval
+    private long from;
+    private long commands;
+    private long answers;
+
+    private short[] marks = new short[1];
+    private long[] slots = new long[1];
+    private long[] sessions = new long[1];
+    private long[] sequences = new long[1];
+    private int marksMax = CopyDigest.MARKS_MAX;
+    private int marked;
+    private long between = 1; // the number of commands per mark, a power of two
+
+    private long digestedNanos; // when the state was digested last
+    private long digestNanos; // the duration of the last state digest
+    private boolean complained;
+
+    /**
+     * Creates the accumulator. The results of the interval that is already in progress are not compared.
+     *
+     * @param millis the length of an interval, in log time
+     * @param time measures the duration of the application's digest
+     * @param ended receives each completed interval
+     */
+    public DigestAccumulator(StateMachine<?, ?> machine, long millis, TimeSource time, Consumer<IntervalDigest> ended) {
+        this.machine = machine;
+        this.millis = millis;
+        this.time = time;
+        this.ended = ended;
+        this.digestedNanos = time.nanoTime();
+    }
+
+    /** {@return whether a batch with this timestamp begins a new interval} */
+    boolean endBefore(long logTimeMillis, long stampMillis) {
+        return stampMillis > logTimeMillis && stampMillis / millis != logTimeMillis / millis;
+    }
+
+    /** Ends the current interval at the given position. The next slot begins a new one. */
+    void end(StateMachine.Context last) {
+        OptionalLong state = last.slot() == 0 ? OptionalLong.empty() : digest(last);
+        boolean saysAnswers = isWhole && commands > 0;
+        if (saysAnswers || state.isPresent()) {
+            ended.accept(new IntervalDigest(
+                    from,
+                    last.slot(),
+                    saysAnswers ? commands : 0,
+                    saysAnswers ? answers : 0,
+                    saysAnswers ? marks() : Bytes.EMPTY,
+                    saysAnswers ? marked() : List.of(),
+                    state));
+        }
+        isWhole = true;
+        from = last.slot() + 1;
+        commands = 0;
+        answers = 0;
+        marked = 0;
+        between = 1;
+    }
+
+    /** Records that slots were skipped because a snapshot was restored. */
+    void skipped() {
+        isWhole = false;
+    }
+
+    /** Adds the result of an executed command. */
+    void answered(long slot, long session, long sequence, Bytes answer) {
+        answers = mix(answers + slot + content(answer));
+        commands++;
+        if (commands % between == 0) {
+            marks[marked] = (short) answers;
+            slots[marked] = slot;
+            sessions[marked] = session;
+            sequences[marked] = sequence;
+            if (++marked == marksMax) {
+                thinOut();
+            } else if (marked == marks.length) {
+                grow();
+            }
+        }
+    }
+
+    private void grow() {
+        marks = Arrays.copyOf(marks, 2 * marked);
+        slots = Arrays.copyOf(slots, 2 * marked);
+        sessions = Arrays.copyOf(sessions, 2 * marked);
+        sequences = Arrays.copyOf(sequences, 2 * marked);
+    }
+
+    private void thinOut() {
+        marked /= 2;
+        for (int i = 0; i < marked; i++) {
+            int kept = 2 * i + 1;
+            marks[i] = marks[kept];
+            slots[i] = slots[kept];
+            sessions[i] = sessions[kept];
+            sequences[i] = sequences[kept];
+        }
+        between *= 2;
+    }
+
+    /**
+     * Lowers the number of marks, which locate the first differing result. Call it before the first command.
+     *
+     * @param most a power of two, at least 2; the same on every member
+     */
+    public void keepMarks(int most) {
+        marksMax = most;
+    }
+
+    /**
+     * Hashes a result regardless of the order of its bytes, because the elements of a {@code Set.of} or a map of enums
+     * are encoded in a different order in each process. Any single flipped bit changes the hash.
+     */
+    private static long content(Bytes answer) {
+        byte[] array = answer.array();
+        int end = answer.offset() + answer.length();
+        long sum = answer.length();
+        for (int i = answer.offset(); i < end; i++) {
+            sum += NUMBERS[array[i] & 0xff];
+        }
+        return sum;
+    }
+
+    /** Mixes the bits with the finalizer of SplitMix64. */
+    private static long mix(long bits) {
+        long mixed = (bits ^ bits >>> 30) * 0xbf58476d1ce4e5b9L;
+        mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;
+        return mixed ^ mixed >>> 31;
+    }
+
+    private Bytes marks() {
+        ByteBuffer bytes = ByteBuffer.allocate(marked * Short.BYTES);
+        for (int i = 0; i < marked; i++) {
+            bytes.putShort(marks[i]);
+        }
+        return Bytes.wrap(bytes.array());
+    }
+
+    private List<IntervalDigest.Answered> marked() {
+        return IntStream.range(0, marked)
+                .mapToObj(i -> new IntervalDigest.Answered(slots[i], sessions[i], sequences[i]))
+                .toList();
+    }
+
+    /** An exception from the application skips one comparison, and does not stop the node. */
+    private OptionalLong digest(StateMachine.Context at) {
+        long begun = time.nanoTime();
+        if (begun - digestedNanos < (DIGEST_SHARE - 1) * digestNanos) {
+            return OptionalLong.empty();
+        }
+        OptionalLong digest;
+        try {
+            digest = machine.digest(at);
+        } catch (Throwable thrown) {
+            digest = OptionalLong.empty();
+            if (!complained) {
+                complained = true;
+                LOG.warn(
+                        "`digest` of the state machine threw after slot {}; the node continues, but its"
+                                + " state is not compared with the other members' state. This is logged once",
+                        at.slot(),
+                        thrown);
+            }
+        }
+        Thread.interrupted();
+        digestedNanos = time.nanoTime();
+        digestNanos = digestedNanos - begun;
+        return digest;
+    }
+}

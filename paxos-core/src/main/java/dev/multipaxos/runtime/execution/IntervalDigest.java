@@ -1,0 +1,75 @@
+package dev.multipaxos.runtime.execution;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.LoopEvent;
+import dev.multipaxos.wire.peer.ControlMessage;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.OptionalLong;
+
+/**
+ * The digests of this node's results and state for one interval of the log.
+ *
+ * @param from the first slot
+ * @param upTo the last slot
+ * @param commands the number of hashed results; 0 if this node has not executed all of the commands
+ * @param answers the hash of these results
+ * @param marks the low 2 bytes of the running hash, sampled at a fixed distance in commands
+ * @param marked the sampled commands, in the same order
+ * @param state the digest of the state after the interval, if the application provides one
+ */
+public record IntervalDigest(
+        long from, long upTo, long commands, long answers, Bytes marks, List<Answered> marked, OptionalLong state)
+        implements LoopEvent<ExecutionEvents> {
+
+    /** Identifies an executed command. */
+    record Answered(long slot, long session, long sequence) {
+        @Override
+        public String toString() {
+            return "command " + sequence + " of session " + Long.toHexString(session) + " in slot " + slot;
+        }
+    }
+
+    @Override
+    public void deliverTo(ExecutionEvents loop) {
+        loop.onInterval(this);
+    }
+
+    /**
+     * Builds the message that reports these digests to other members.
+     *
+     * @param program the fingerprint of the code that this node runs
+     */
+    public ControlMessage.CopyDigest digest(long program) {
+        return new ControlMessage.CopyDigest(upTo, program, commands, answers, marks, state);
+    }
+
+    /**
+     * Finds the first command whose result differs on another member, as precisely as the marks allow.
+     *
+     * @param theirs the other member's differing digest of this interval
+     * @return a human-readable description of the command or the range of commands
+     */
+    public String firstDifference(ControlMessage.CopyDigest theirs) {
+        if (theirs.commands() != commands || theirs.marks().length() != marks.length()) {
+            return "one of the commands in slots " + from + " to " + upTo;
+        }
+        ByteBuffer own = buffer(marks);
+        ByteBuffer other = buffer(theirs.marks());
+        int equal = 0;
+        while (equal < marked.size() && own.getShort() == other.getShort()) {
+            equal++;
+        }
+        long between = marked.isEmpty() ? 1 : Long.highestOneBit(commands / marked.size());
+        if (equal < marked.size() && between == 1) {
+            return marked.get(equal).toString();
+        }
+        return "one of the " + (equal < marked.size() ? between : commands % between) + " commands "
+                + (equal == 0 ? "from slot " + from + " on" : "after " + marked.get(equal - 1))
+                + (equal < marked.size() ? ", up to " + marked.get(equal) : "");
+    }
+
+    private static ByteBuffer buffer(Bytes bytes) {
+        return ByteBuffer.wrap(bytes.array(), bytes.offset(), bytes.length());
+    }
+}

@@ -1,0 +1,140 @@
+package dev.multipaxos.runtime.execution;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.InterruptFlag;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Encodes the state machine's results. If the codec fails, the command still counts as executed, and only its caller is
+ * notified. A marker then replaces the result, also in the session table, so that a retried command gets the same
+ * outcome under any leader. The marker is a byte string like any other result, so older members store it without
+ * recognizing it.
+ *
+ * <p>Owned by the thread that executes the log.
+ * @param <R> the result type
+ */
+final class ResponseEncoder<R> {
+    private static final Logger LOG = LoggerFactory.getLogger(ResponseEncoder.class);
+
+    // The marker was chosen at random. It is part of the replicated state, and must never change. Its first bytes are
+    // neither valid text nor a valid field.
+    private static final long MARK_BEGIN = 0xffff_c1a8_0e5d_937bL;
+    private static final long MARK_END = 0x2f86_d41c_a977_63e0L;
+    private static final Bytes NULL = mark((byte) 1);
+    private static final Bytes OTHER = mark((byte) 2);
+
+    /**
+     * The stack size for retrying an encoding that overflowed the stack. The possible depth depends on the stack size
+     * and on JIT compilation, so one member may fail where another succeeds. A result that overflows even this stack,
+     * such as a cyclic one, fails on every member.
+     */
+    private static final long LARGE_STACK_BYTES = 64L << 20;
+
+    private final Codec<R> codec;
+    private boolean complained;
+
+    ResponseEncoder(Codec<R> codec) {
+        this.codec = codec;
+    }
+
+    private static Bytes mark(byte reason) {
+        return Bytes.wrap(ByteBuffer.allocate(2 * Long.BYTES + 1)
+                .putLong(MARK_BEGIN)
+                .putLong(MARK_END)
+                .put(reason)
+                .array());
+    }
+
+    /**
+     * Encodes the result of a command.
+     * @param answer the value that {@code apply} returned
+     * @return the encoded result, or a marker that {@link #problem} recognizes
+     */
+    Bytes encode(@Nullable R answer) {
+        try {
+            return encodeAnywhere(answer);
+        } catch (Throwable thrown) {
+            if (isProcessFailure(thrown)) {
+                throw (Error) thrown; // another member, or this one after a restart, can encode the result
+            }
+            if (!complained) {
+                complained = true;
+                LOG.warn(
+                        "apply returned {}, which the result codec cannot encode; the command was executed,"
+                                + " its caller is notified, and the node continues. This is logged once",
+                        answer == null ? "null" : "a " + answer.getClass().getName(),
+                        thrown);
+            }
+            return answer == null ? NULL : OTHER;
+        }
+    }
+
+    private Bytes encodeAnywhere(@Nullable R answer) throws Throwable {
+        try {
+            return encodeOrThrow(answer);
+        } catch (StackOverflowError e) {
+            CompletableFuture<Bytes> encoded = new CompletableFuture<>();
+            Runnable again = () -> {
+                try {
+                    encoded.complete(encodeOrThrow(answer));
+                } catch (Throwable thrown) {
+                    encoded.completeExceptionally(thrown);
+                }
+            };
+            new Thread(null, again, Thread.currentThread().getName() + "-deep", LARGE_STACK_BYTES).start();
+            try {
+                return encoded.join();
+            } catch (CompletionException failure) {
+                throw failure.getCause() == null ? failure : failure.getCause();
+            }
+        }
+    }
+
+    /** Encodes a result, and propagates any exception from the codec. */
+    @SuppressWarnings("NullAway") // null is passed to the codec, which may reject it
+    Bytes encodeOrThrow(@Nullable R answer) {
+        Bytes encoded;
+        try {
+            encoded = answer == null ? codec.encodeNull() : null;
+            if (encoded == null) {
+                encoded = codec.encode(answer);
+            }
+        } finally {
+            InterruptFlag.clear();
+        }
+        if (encoded == null) {
+            throw new IllegalStateException(codec.getClass().getName() + " encoded a result as null");
+        }
+        return encoded;
+    }
+
+    /**
+     * {@return whether the failure is caused by this process (lack of memory or a missing class), not by the result}
+     */
+    private static boolean isProcessFailure(Throwable thrown) {
+        return thrown instanceof LinkageError
+                || (thrown instanceof VirtualMachineError && !(thrown instanceof StackOverflowError));
+    }
+
+    /**
+     * {@return the error message for the caller if the bytes are the marker of an unencodable result; otherwise null}
+     */
+    static @Nullable String problem(Bytes answer) {
+        if (answer.length() != NULL.length()) {
+            return null;
+        } else if (answer.equals(NULL)) {
+            return "the command was executed, but apply returned null, which the result codec cannot"
+                    + " encode: return another value, or make the codec accept null";
+        } else if (answer.equals(OTHER)) {
+            return "the command was executed, but the result codec threw for the value that apply"
+                    + " returned: see the members' logs for the exception";
+        }
+        return null;
+    }
+}

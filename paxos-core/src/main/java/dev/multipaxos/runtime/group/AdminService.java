@@ -1,0 +1,224 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.AdminHandler;
+import dev.multipaxos.runtime.calls.ClientOutcomes;
+import dev.multipaxos.runtime.calls.ReadCall;
+import dev.multipaxos.runtime.calls.SnapshotCall;
+import dev.multipaxos.runtime.calls.StatusText;
+import dev.multipaxos.runtime.calls.TransferLeadershipCall;
+import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.wire.client.ClientMessage.Operate;
+import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.stored.LogPart;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves operators' requests from outside the process. Only a leadership transfer and a read barrier need a leader. No
+ * request delays commands, because snapshots and the log are read by the jobs that serve lagging members. Owned by the
+ * event loop.
+ */
+final class AdminService implements AdminHandler {
+
+    /** The timeout of a leadership transfer. It is shorter than the operator's request timeout. */
+    private static final long TRANSFER_TIMEOUT_NANOS = 5_000_000_000L;
+
+    /** A read barrier that has not been passed after this time fails, and the operator retries. */
+    private static final long READ_INDEX_NANOS = 5_000_000_000L;
+
+    private static final int CALLS_MAX = 16;
+    /**
+     * The maximum number of slots in one part of the log. It is needed because the byte limit does not count the
+     * headers of the values.
+     */
+    private static final int SLOTS_MAX = 8_192;
+    /**
+     * The values in one part of the log may use at most the frame limit divided by this number, and so may their
+     * headers.
+     */
+    private static final int SHARE = 4;
+
+    private static final int HEAD_BYTES = 64;
+
+    private final int node;
+    private final int frameBytesMax;
+    private final LoopParts parts;
+    private final Leadership leadership;
+    private final TurnClock clock;
+    private final Supplier<NodeStatus> status;
+    private final KeyRotationRequests rotations;
+    private final RequestBudget requestBudget = new RequestBudget(CALLS_MAX, 0);
+    private final RequestBudget barriers = new RequestBudget(CALLS_MAX, 0);
+    private @Nullable CompletableFuture<Long> snapshot; // the last snapshot that an operator requested
+    private long snapshotReaches;
+
+    AdminService(
+            NodeSettings<?, ?> settings,
+            LoopParts parts,
+            Leadership leadership,
+            TurnClock clock,
+            Supplier<NodeStatus> status,
+            KeyRotationRequests rotations) {
+        this.node = settings.node();
+        this.frameBytesMax = settings.limits().frameBytes();
+        this.parts = parts;
+        this.leadership = leadership;
+        this.clock = clock;
+        this.status = status;
+        this.rotations = rotations;
+    }
+
+    @Override
+    public void operate(long connection, Operate asked) {
+        switch (asked.task()) {
+            case STATUS -> sendResponse(connection, done(asked, 0, Bytes.utf8(StatusText.write(status.get()))));
+            case HAND_OVER -> handOver(connection, asked);
+            case SNAPSHOT -> ensureSnapshot(connection, asked);
+            case SNAPSHOT_PART -> copySnapshot(connection, asked);
+            case ROTATE_KEYS -> sendResponse(connection, rotations.respond(asked));
+            case LOG -> copyLog(connection, asked);
+            case READ_INDEX -> readIndex(connection, asked);
+        }
+    }
+
+    private static Operated done(Operate asked, long slot, Bytes body) {
+        return new Operated(asked.id(), Status.OK, slot, 0, 0, body);
+    }
+
+    /** Sends a response. Any thread may call this. */
+    private void sendResponse(long connection, Operated answer) {
+        ClientOutcomes.reply(parts.mailbox(), connection, answer);
+    }
+
+    private void refuse(long connection, Operate asked, Throwable why) {
+        sendResponse(connection, new Operated(asked.id(), Status.QUERY_FAILED, String.valueOf(why.getMessage())));
+    }
+
+    private void postpone(long connection, Operate asked) {
+        sendResponse(
+                connection,
+                new Operated(asked.id(), Status.OVERLOADED, "node " + node + " is busy with other operator requests"));
+    }
+
+    private void handOver(long connection, Operate asked) {
+        if (!requestBudget.enter(1, 0)) {
+            postpone(connection, asked);
+            return;
+        }
+        TransferLeadershipCall call =
+                new TransferLeadershipCall(requestBudget, asked.node(), clock.nowNanos() + TRANSFER_TIMEOUT_NANOS);
+        CompletableFuture<Void> unused = call.future().handle((leader, failure) -> {
+            if (failure == null) {
+                sendResponse(connection, done(asked, leader, Bytes.EMPTY));
+            } else {
+                refuse(connection, asked, failure);
+            }
+            return null;
+        });
+        leadership.leadershipTransfers().add(call);
+    }
+
+    /** Responds with the executed slot once it includes every command that was acknowledged before the request. */
+    private void readIndex(long connection, Operate asked) {
+        if (!barriers.enter(1, 0)) {
+            postpone(connection, asked);
+            return;
+        }
+        ReadCall<Long> read = new ReadCall<>(
+                barriers,
+                Freshness.of(Consistency.LINEARIZABLE),
+                StateMachine.Context::slot,
+                clock.nowNanos() + READ_INDEX_NANOS);
+        CompletableFuture<Void> unused = read.future().handle((slot, failure) -> {
+            if (failure == null) {
+                sendResponse(connection, done(asked, slot, Bytes.EMPTY));
+            } else {
+                refuse(connection, asked, failure);
+            }
+            return null;
+        });
+        parts.reads().add(read.terms().guarantee(), read);
+    }
+
+    private Operated snapshotPending(Operate asked) {
+        long progress = parts.snapshots().writes() + 1; // members of earlier versions send 0
+        return new Operated(
+                asked.id(), Status.UNKNOWN, 0, progress, 0, Bytes.utf8("node " + node + " is taking a snapshot"));
+    }
+
+    /**
+     * Responds with a snapshot that covers the requested slot. If there is none, starts one and reports it as pending.
+     */
+    private void ensureSnapshot(long connection, Operate asked) {
+        CompletableFuture<Long> last = snapshot;
+        long newest = parts.snapshots().view().slot();
+        if (newest > 0 && newest >= asked.slot()) {
+            copySnapshot(connection, asked);
+        } else if (last != null && last.isCompletedExceptionally() && snapshotReaches >= asked.slot()) {
+            snapshot = null; // the next request retries
+            CompletableFuture<Void> unused = last.handle((slot, failure) -> {
+                refuse(connection, asked, failure);
+                return null;
+            });
+        } else if (last != null && last.isDone() && snapshotReaches >= asked.slot()) {
+            copySnapshot(connection, asked); // the response reports why no snapshot is available
+        } else {
+            if (last == null || last.isDone()) {
+                takeSnapshot();
+            }
+            sendResponse(connection, snapshotPending(asked));
+        }
+    }
+
+    private void takeSnapshot() {
+        RequestBudget one = new RequestBudget(1, 0);
+        one.enter(1, 0);
+        SnapshotCall call = new SnapshotCall(node, one);
+        snapshot = call.future();
+        snapshotReaches = parts.apply().shownUpTo();
+        parts.snapshots().ask(call);
+    }
+
+    private void copySnapshot(long connection, Operate asked) {
+        if (!parts.transfers().copy(asked, answer -> sendResponse(connection, answer))) {
+            postpone(connection, asked);
+        }
+    }
+
+    private void copyLog(long connection, Operate asked) {
+        long upTo = parts.storage().writer().vouchedUpTo();
+        long from = Math.max(1, asked.slot());
+        if (from > upTo) {
+            sendResponse(connection, done(asked, upTo, Bytes.EMPTY));
+            return;
+        }
+        long to = Math.min(upTo, from + Math.min(SLOTS_MAX, frameBytesMax / SHARE / HEAD_BYTES) - 1);
+        int maxBytes = Math.min(asked.maxBytes(), frameBytesMax / SHARE);
+        boolean isAsked = parts.reader()
+                .copy(
+                        from,
+                        to,
+                        maxBytes,
+                        values -> sendResponse(
+                                connection,
+                                values.isEmpty()
+                                        ? new Operated(
+                                                asked.id(),
+                                                Status.OUTSIDE_WINDOW,
+                                                "the log of node " + node + " does not reach back to slot " + from)
+                                        : done(asked, upTo, LogPart.encode(from, values))));
+        if (!isAsked) {
+            postpone(connection, asked);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.divergence.DivergenceDetector;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.ControlMessage.CopyDigest;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Connects divergence detection to the rest of the node. Owned by the event loop. */
+record DivergenceContext(
+        Replica replica,
+        AddressBook addresses,
+        Handshake handshake,
+        Supplier<Set<Integer>> connected,
+        Outbox outbox,
+        JournalJob storage,
+        NodeListener listener)
+        implements DivergenceDetector.Context {
+
+    @Override
+    public Set<Integer> holders() {
+        return replica.register().members().nodes().stream()
+                .filter(this::hasState)
+                .collect(Collectors.toSet());
+    }
+
+    private boolean hasState(int node) {
+        return addresses.kind(node) != Contact.Kind.WITNESS;
+    }
+
+    @Override
+    public void broadcast(CopyDigest digest) {
+        for (int node : connected.get()) {
+            if (hasState(node) && handshake.levels(node).covers(FeatureLevels.COPIES)) {
+                outbox.send(node, digest);
+            }
+        }
+    }
+
+    @Override
+    public void stop(StorageRefused why) {
+        storage.refuse(why); // the refusal must be durable before the node stops
+    }
+
+    @Override
+    public void reportDivergence(String what) {
+        listener.divergenceDetected(what);
+    }
+}

@@ -1,0 +1,320 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.NodeStatus.Role;
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.core.Input;
+import dev.multipaxos.runtime.calls.CallEvents;
+import dev.multipaxos.runtime.calls.ChangeCall;
+import dev.multipaxos.runtime.calls.ClientOutcomes;
+import dev.multipaxos.runtime.calls.CommandCheck;
+import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.calls.ProposeCall;
+import dev.multipaxos.runtime.calls.ReadCall;
+import dev.multipaxos.runtime.calls.SlotsCall;
+import dev.multipaxos.runtime.calls.SnapshotCall;
+import dev.multipaxos.runtime.calls.TransferLeadershipCall;
+import dev.multipaxos.runtime.calls.WatchCall;
+import dev.multipaxos.runtime.execution.ExecutionEvents;
+import dev.multipaxos.runtime.execution.IntervalDigest;
+import dev.multipaxos.runtime.execution.ReadTask;
+import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.journal.JournalEvents;
+import dev.multipaxos.runtime.leadership.AdmissionControl;
+import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.membership.MemberChanges;
+import dev.multipaxos.runtime.peer.PeerEvents;
+import dev.multipaxos.runtime.peer.PeerGate;
+import dev.multipaxos.runtime.snapshot.SnapshotEvents;
+import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
+import dev.multipaxos.wire.stored.LeaseLimit;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RuntimeRecord;
+import java.util.List;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+
+/** Dispatches events from other threads to the components of the event loop. Owned by the event loop. */
+public final class EventDispatcher implements JournalEvents, PeerEvents, ExecutionEvents, CallEvents, SnapshotEvents {
+    private static final Logger LOG = NodeLog.of(EventDispatcher.class);
+
+    private final int self;
+    private final LoopParts parts;
+    private final Leadership leadership;
+    private final AdmissionControl admissionControl;
+    private final PeerMessageDispatcher frames;
+    private final MemberChanges changes;
+    private final TurnClock clock;
+
+    EventDispatcher(
+            int self,
+            LoopParts parts,
+            Leadership leadership,
+            AdmissionControl admissionControl,
+            PeerMessageDispatcher frames,
+            MemberChanges changes,
+            TurnClock clock) {
+        this.self = self;
+        this.parts = parts;
+        this.leadership = leadership;
+        this.admissionControl = admissionControl;
+        this.frames = frames;
+        this.changes = changes;
+        this.clock = clock;
+    }
+
+    // ---- calls
+
+    @Override
+    public void onPropose(ProposeCall<?> call) {
+        if (admissionControl.isDiskFull()) {
+            call.fail(admissionControl.refusal());
+        } else {
+            parts.proposals().add(call);
+        }
+    }
+
+    @Override
+    public void onRead(ReadCall<?> call) {
+        parts.reads().add(call.terms().guarantee(), call);
+    }
+
+    @Override
+    public void onWatch(WatchCall<?> watch) {
+        parts.apply().watch(watch);
+    }
+
+    @Override
+    public void onSnapshotWanted(SnapshotCall call) {
+        parts.snapshots().ask(call);
+    }
+
+    @Override
+    public void onHandOver(TransferLeadershipCall call) {
+        leadership.leadershipTransfers().add(call);
+    }
+
+    @Override
+    public void onSlotsWanted(SlotsCall call) {
+        call.completeFrom(parts.replica());
+    }
+
+    @Override
+    public PendingProposals proposals() {
+        return parts.proposals();
+    }
+
+    @Override
+    public void onChecked(CommandCheck.Checked commands) {
+        Leadership.View view = leadership.view();
+        commands.deliver(view.role() == Role.LEADER, view.leader());
+    }
+
+    @Override
+    public void onClientReply(ClientOutcomes.ClientReply reply) {
+        parts.outbox().sendToClient(reply.connection(), reply.head(), reply.body());
+    }
+
+    @Override
+    public void onClientLost(ClientOutcomes.ClientLost client) {
+        parts.outbox().closeClient(client.connection());
+    }
+
+    // ---- the network
+
+    @Override
+    public void onPeerFrame(PeerGate.PeerFrame frame) {
+        frames.read(frame);
+    }
+
+    @Override
+    public void onClientFrame(PeerGate.ClientFrame frame) {
+        parts.clients()
+                .onFrame(
+                        frame.connection(),
+                        frame.caller(),
+                        frame.frame(),
+                        leadership.isLeading(),
+                        leadership.leader(),
+                        clock.nowNanos());
+    }
+
+    @Override
+    public void onClientClosed(long connection) {
+        parts.clients().onClosed(connection);
+    }
+
+    @Override
+    public void onHandshakeCompleted(PeerGate.HandshakeCompleted member) {
+        Hello.Member hello = member.hello();
+        PeerStorageRecord news = parts.handshake().recordToPersist(hello.from());
+        if (news != null) {
+            parts.storage().noteNow(news, parts.replica().promised());
+        }
+        parts.addresses().learn(hello.contact());
+        if (parts.founding().isOver()) {
+            parts.driver().handle(new Input.Met(hello.from(), hello.storageId()));
+        }
+    }
+
+    @Override
+    public void onContacts(List<Contact> contacts) {
+        parts.addresses().learnAll(contacts);
+    }
+
+    @Override
+    public void onMembersWanted(ChangeCall call) {
+        changes.add(call);
+    }
+
+    /** Stops the node if the peer's refusal is sufficient evidence. */
+    @Override
+    public void onExcluded(Hello.Refusal refusal) {
+        StorageRefused refused = parts.founding().judge(refusal);
+        if (refused == null) {
+            return;
+        }
+        if (refused.reason() != StorageRefused.Reason.OLD_COPY) {
+            throw refused;
+        }
+        // Record the refusal: a storage grows with each start, so peers would eventually accept a stale copy.
+        parts.storage().refuse(refused);
+    }
+
+    @Override
+    public void onRefusalKept(StorageRefused refused) {
+        throw refused;
+    }
+
+    @Override
+    public void onReachable(PeerGate.Reachable peer) {
+        if (peer.connected()) {
+            if (parts.handshake().levels(peer.node()).covers(FeatureLevels.MEMBERS)) {
+                parts.outbox()
+                        .send(
+                                peer.node(),
+                                new ControlMessage.Addresses(parts.addresses().contacts()));
+            }
+            admissionControl.disks().connected(peer.node());
+            parts.listener().peerConnected(peer.node());
+        } else {
+            parts.addresses().lost(peer.node());
+            parts.listener().peerDisconnected(peer.node());
+        }
+    }
+
+    // ---- the journal
+
+    @Override
+    public void onNoted(RuntimeRecord record) {
+        if (record instanceof PeerStorageRecord peer) {
+            parts.handshake().pinned(peer);
+        } else if (record instanceof BootstrapConfirmedRecord) {
+            parts.founding().confirmed();
+        } else if (record instanceof LeaseLimit limit) {
+            parts.driver().handle(new Input.MayGrantLeases(limit.nanos()));
+        }
+    }
+
+    @Override
+    public void onLogRead(Input.LogRead found) {
+        parts.driver().handle(found);
+    }
+
+    @Override
+    public void onJournalDamaged(long upTo) {
+        parts.snapshots().onJournalDamaged(upTo);
+    }
+
+    @Override
+    public void onSnapshotDamaged(long slot) {
+        parts.snapshots().onSnapshotDamaged(slot);
+    }
+
+    // ---- the state machine
+
+    @Override
+    public void onNotAnswered(ReadTask read) {
+        parts.reads().add(Guarantee.LINEARIZABLE, read);
+    }
+
+    @Override
+    public void onOpenSessions(List<Long> ids) {
+        parts.batcher().onOpenSessions(ids);
+    }
+
+    @Override
+    public void onInterval(IntervalDigest interval) {
+        parts.divergenceDetector().onInterval(interval, clock.nowNanos());
+    }
+
+    @Override
+    public void onStored(long slot) {
+        parts.snapshots().onStored(slot);
+    }
+
+    @Override
+    public void onUnchanged(long slot) {
+        parts.snapshots().onUnchanged(slot);
+    }
+
+    @Override
+    public void onNotCaptured(long slot, RuntimeException why) {
+        parts.snapshots().onFailed(slot, why);
+    }
+
+    @Override
+    public void onInstalled(SnapshotRestorer.Restored snapshot) {
+        long slot = snapshot.header().slot();
+        parts.reader().installed(slot);
+        parts.driver().handle(new Input.Installed(slot, snapshot.header().register()));
+        parts.proposals().sendAgain();
+        parts.snapshots().onInstalled(Snapshots.View.of(snapshot));
+        parts.transfers().installed(slot);
+        parts.divergenceDetector().restored();
+        leadership.publish();
+    }
+
+    @Override
+    public void onKept(SnapshotRestorer.Restored snapshot) {
+        parts.snapshots().onKept(Snapshots.View.of(snapshot));
+        parts.transfers().installed(snapshot.header().slot());
+    }
+
+    @Override
+    public void onNotInstalled(SnapshotStore.Id id) {
+        LOG.debug("node {} did not install the snapshot of slot {}", self, id.slot());
+        parts.transfers().notInstalled(id);
+    }
+
+    // ---- snapshots
+
+    @Override
+    public Snapshots snapshots() {
+        return parts.snapshots();
+    }
+
+    @Override
+    public void onSnapshotReceived(SnapshotStore.Id id) {
+        parts.apply().install(id);
+    }
+
+    @Override
+    public void onOutgoingMessage(int to, ControlMessage controlMessage) {
+        parts.outbox().send(to, controlMessage);
+    }
+
+    @Override
+    public void onListenerEvent(Consumer<NodeListener> event) {
+        event.accept(parts.listener());
+    }
+}

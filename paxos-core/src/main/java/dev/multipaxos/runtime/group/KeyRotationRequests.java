@@ -1,0 +1,44 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.client.ClientMessage.Operate;
+import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves operators' requests to finish a key rotation, one rotation at a time. An operator repeats the request until
+ * the rotation has ended. Each request carries a random token, so that it never receives the result of an earlier
+ * rotation, which read older keys. Owned by the event loop.
+ */
+final class KeyRotationRequests {
+
+    private final Function<Duration, CompletableFuture<?>> start;
+    private @Nullable CompletableFuture<?> rotation; // the most recently started rotation
+    private long token;
+
+    KeyRotationRequests(Function<Duration, CompletableFuture<?>> start) {
+        this.start = start;
+    }
+
+    Operated respond(Operate request) {
+        if (rotation == null || (request.slot() != token && rotation.isDone())) {
+            token = request.slot();
+            rotation = start.apply(Duration.ofMillis(Math.max(1, request.bytes())));
+        }
+        if (request.slot() != token || !rotation.isDone()) {
+            return new Operated(request.id(), Status.UNKNOWN, "a key rotation is in progress");
+        }
+        try {
+            rotation.join();
+            return new Operated(request.id(), Status.OK, 0, 0, 0, Bytes.EMPTY);
+        } catch (CompletionException e) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            return new Operated(request.id(), Status.QUERY_FAILED, String.valueOf(cause.getMessage()));
+        }
+    }
+}

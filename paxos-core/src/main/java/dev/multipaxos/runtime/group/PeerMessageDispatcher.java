@@ -1,0 +1,255 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.leadership.AdmissionControl;
+import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
+import dev.multipaxos.runtime.membership.IsolationDetector;
+import dev.multipaxos.runtime.membership.MemberChanges;
+import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.PeerGate;
+import dev.multipaxos.runtime.startup.SeedCheck;
+import dev.multipaxos.runtime.startup.StateSources;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.peer.PeerFrames;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+
+/** Decodes frames from other members and dispatches them. Owned by the event loop. */
+final class PeerMessageDispatcher implements PeerFrames {
+    private static final Logger LOG = NodeLog.of(PeerMessageDispatcher.class);
+
+    private static final int COMPLAINTS_MAX = 1_000;
+
+    private final int self;
+    private final LoopParts parts;
+    private final Replica replica;
+    private final Leadership leadership;
+    private final AdmissionControl admissionControl;
+    private final TurnClock clock;
+    private final long pauseNanos;
+    private final Set<String> complained = new HashSet<>();
+    private final AtomicLong refused = new AtomicLong();
+    private final MemberChanges changes;
+    private final IsolationDetector isolationDetector;
+    private final NodeIdentity identity;
+    private final SeedCheck seeds;
+    private final StateSources sources;
+    private int sender; // the sender of the frame that is being read
+    private boolean wasEdge;
+
+    PeerMessageDispatcher(
+            NodeSettings<?, ?> settings,
+            NodeIdentity identity,
+            LoopParts parts,
+            SeedCheck seeds,
+            Leadership leadership,
+            AdmissionControl admissionControl,
+            MemberChanges changes,
+            IsolationDetector isolationDetector,
+            TurnClock clock) {
+        this.self = settings.node();
+        this.parts = parts;
+        this.replica = parts.replica();
+        this.identity = identity;
+        this.seeds = seeds;
+        this.sources = new StateSources(self, replica, parts.handshake(), parts.addresses(), parts.connected());
+        this.leadership = leadership;
+        this.admissionControl = admissionControl;
+        this.changes = changes;
+        this.isolationDetector = isolationDetector;
+        this.clock = clock;
+        this.pauseNanos = settings.timing().heartbeat().toNanos();
+    }
+
+    /** Decodes and dispatches one frame. */
+    void read(PeerGate.PeerFrame frame) {
+        sender = frame.node();
+        wasEdge = false;
+        isolationDetector.resetTimer();
+        try {
+            PeerCodec.decode(frame.frame(), this);
+        } catch (WireException e) {
+            refuse("the frame cannot be decoded: " + e.getMessage());
+        }
+    }
+
+    /** Drops an invalid frame, and logs the first one of each kind. */
+    private void refuse(String problem) {
+        refused.incrementAndGet();
+        if (complained.size() < COMPLAINTS_MAX && complained.add(sender + problem)) {
+            LOG.warn(
+                    "node {} drops a frame from node {}, and will drop similar frames without logging: {}",
+                    self,
+                    sender,
+                    problem);
+        }
+    }
+
+    /** {@return whether the last frame held a message outside the consensus protocol} */
+    boolean wasEdge() {
+        return wasEdge;
+    }
+
+    /** {@return the number of rejected frames} Any thread may call this. */
+    long refused() {
+        return refused.get();
+    }
+
+    private boolean isAdmitted(Envelope envelope) {
+        String problem = parts.handshake().problem(sender, envelope);
+        if (problem == null) {
+            PeerStorageRecord news = parts.handshake().recordToPersist(sender);
+            if (news != null) {
+                parts.storage().note(news, replica.promised());
+            }
+            return true;
+        } else if (parts.handshake().awaitsDisk(sender)) {
+            refused.incrementAndGet(); // a brief, normal condition, so it is not logged
+        } else {
+            refuse(problem);
+        }
+        return false;
+    }
+
+    @Override
+    public void onMessage(Envelope envelope, Message message) {
+        if (!isAdmitted(envelope)) {
+            return;
+        } else if (!parts.founding().isOver() || exceedsCapacity(message) || !takesPart()) {
+            refused.incrementAndGet(); // the sender retransmits; this bounds the disk and apply backlogs
+        } else if (!sources.admits(envelope.from(), message)) {
+            refused.incrementAndGet();
+        } else if (!replacesFirstSlot(envelope.from(), message) && mayKeep(message)) {
+            parts.driver().handle(new Input.Received(envelope.from(), envelope.storageId(), message));
+        }
+    }
+
+    /**
+     * A store may hold data from before slot 1 that the application has not announced. A node that joins such a cluster
+     * therefore begins with a snapshot, and never replays the log from its start.
+     *
+     * @return whether the message would carry slot 1 to such a node, and was handled here instead
+     */
+    private boolean replacesFirstSlot(int from, Message message) {
+        if (message instanceof Message.CatchUpRequest request
+                && request.fromSlot() == 1
+                && parts.apply().isDurable()
+                && !identity.isFounder(from)) {
+            parts.transfers().onMissing(from, 1);
+            return true;
+        }
+        return message instanceof Message.Accept accept
+                && accept.slot() == 1
+                && (parts.apply().isDurable() || parts.apply().isWitness())
+                && !identity.isFounder(self);
+    }
+
+    /**
+     * A node that responds can become a member and replace a healthy one. A new node therefore does not respond until
+     * its disk has free space and its seeds have confirmed the cluster.
+     */
+    private boolean takesPart() {
+        return (!admissionControl.isDiskFull() && !seeds.isPending())
+                || replica.register().isMember(self);
+    }
+
+    /**
+     * Returns whether this node can read the values in a message. If they raise the levels, peers must support the new
+     * levels from now on.
+     */
+    private boolean mayKeep(Message message) {
+        FeatureLevels raised = FeatureLevelUpgrade.raisedBy(message);
+        if (raised == null) {
+            return true;
+        } else if (!parts.levels().canRead(raised)) {
+            refuse("this node could not read the values in the frame: it "
+                    + parts.levels().lack(raised));
+            return false;
+        }
+        parts.handshake().require(raised);
+        FeatureLevelMonitor.requireOfStorage(parts.storage(), parts.levels(), raised);
+        return true;
+    }
+
+    private boolean exceedsCapacity(Message message) {
+        return replica.isTooFullFor(message) || (admissionControl.isBehind() && carriesValues(message));
+    }
+
+    private boolean carriesValues(Message message) {
+        return message instanceof Message.Accept accept
+                ? replica.wouldStore(accept)
+                : message instanceof Message.CatchUpReply;
+    }
+
+    @Override
+    public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+        int from = envelope.from();
+        wasEdge = true;
+        if (!isAdmitted(envelope)) {
+            return;
+        } else if (controlMessage instanceof ControlMessage.Forward forward) {
+            parts.forwarder().onForward(from, forward, leadership.isLeading() && replica.isLeader(), replica.leader());
+        } else if (controlMessage instanceof ControlMessage.ForwardRefused refusal) {
+            parts.proposals().forwardRefused(refusal.id(), clock.nowNanos() + pauseNanos);
+        } else if (controlMessage instanceof ControlMessage.CommandRefused refusal) {
+            parts.proposals().commandRefused(refusal);
+        } else if (controlMessage instanceof ControlMessage.ReadIndex question) {
+            parts.reads().onReadIndex(from, question);
+        } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
+            parts.reads().onReply(reply, clock.nowNanos());
+        } else if (controlMessage instanceof ControlMessage.HandOver wanted) {
+            leadership.leadershipTransfers().onHandOver(from, wanted);
+        } else if (controlMessage instanceof ControlMessage.HandOverRefused refused) {
+            leadership.leadershipTransfers().onRefused(from, refused);
+            // the peer's frames are accepted, so its storage id is durably recorded here
+        } else if (controlMessage instanceof ControlMessage.PinRequest) {
+            parts.outbox().send(from, new ControlMessage.PinReply(envelope.storageId()));
+        } else if (controlMessage instanceof ControlMessage.PinReply reply
+                && parts.founding().agrees(from, reply)) {
+            parts.storage().noteNow(parts.founding().record(), replica.promised());
+        } else if (controlMessage instanceof ControlMessage.Addresses said) {
+            parts.addresses().learnAll(said.contacts());
+        } else if (controlMessage instanceof ControlMessage.DiskFull news) {
+            admissionControl.disks().onReport(from, news);
+        } else if (controlMessage instanceof ControlMessage.CopyDigest digest) {
+            parts.divergenceDetector().onDigest(from, digest, clock.nowNanos());
+        } else if (controlMessage instanceof ControlMessage.ChangeMembers wanted) {
+            changes.onChangeRequest(from, wanted.changeRequest());
+        } else if (controlMessage instanceof ControlMessage.ChangeProgress answer) {
+            changes.onProgress(from, answer.progress());
+        } else if (parts.founding().isOver()) { // no snapshot is installed during bootstrap
+            onSnapshots(from, controlMessage);
+        }
+    }
+
+    private void onSnapshots(int from, ControlMessage controlMessage) {
+        if (controlMessage instanceof ControlMessage.SnapshotOffer && !sources.isTrusted(from)) {
+            refused.incrementAndGet();
+        } else if (controlMessage instanceof ControlMessage.SnapshotOffer offer) {
+            long covered = parts.apply().covered();
+            parts.transfers().onOffer(from, offer, parts.apply().isWitness() ? covered + 1 : replica.slotOut());
+        } else if (controlMessage instanceof ControlMessage.SnapshotRequest request) {
+            parts.transfers().onRequest(from, request);
+        } else if (controlMessage instanceof ControlMessage.SnapshotChunk chunk) {
+            parts.transfers().onChunk(from, chunk);
+        } else if (controlMessage instanceof ControlMessage.SnapshotGone gone) {
+            parts.transfers().onGone(from, gone);
+        } else if (controlMessage instanceof ControlMessage.SnapshotWanted wanted) {
+            parts.transfers().onWanted(from, wanted.fromSlot());
+        }
+    }
+}

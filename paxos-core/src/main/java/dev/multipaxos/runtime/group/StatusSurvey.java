@@ -1,0 +1,83 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.StatusText;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Operate;
+import dev.multipaxos.wire.client.ClientMessage.Operated;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Requests the status of other members with the request that operators use. Thread-safe. */
+final class StatusSurvey {
+    private static final Logger LOG = LoggerFactory.getLogger(StatusSurvey.class);
+
+    private final Transport transport;
+    private final Bytes hello;
+
+    /** The handshake names the cluster, so that a node of another cluster at a member's address refuses the request. */
+    StatusSurvey(Transport transport, Bytes hello) {
+        this.transport = transport;
+        this.hello = hello;
+    }
+
+    /** {@return the statuses of the members that respond in time; the future does not fail} */
+    CompletableFuture<List<NodeStatus>> collect(Map<Integer, String> addresses, long timeoutNanos) {
+        List<CompletableFuture<Optional<NodeStatus>>> responses = addresses.entrySet().stream()
+                .map(member -> request(member.getKey(), member.getValue())
+                        .completeOnTimeout(Optional.empty(), timeoutNanos, TimeUnit.NANOSECONDS))
+                .toList();
+        return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> responses.stream()
+                        .flatMap(response -> response.join().stream())
+                        .toList());
+    }
+
+    private CompletableFuture<Optional<NodeStatus>> request(int member, String address) {
+        Response response = new Response(member);
+        try {
+            transport.ask(address, hello, ClientCodec.head(new Operate(Operate.Task.STATUS, 0, 0)), response);
+        } catch (RuntimeException e) { // the transport was closed meanwhile
+            response.failed(e.toString());
+        }
+        return response.status;
+    }
+
+    private static final class Response implements Transport.Answer {
+        private final int member;
+        private final CompletableFuture<Optional<NodeStatus>> status = new CompletableFuture<>();
+
+        Response(int member) {
+            this.member = member;
+        }
+
+        @Override
+        public void answered(Bytes frame) {
+            try {
+                if (ClientCodec.decode(frame) instanceof Operated done && done.status() == ClientMessage.Status.OK) {
+                    NodeStatus read = StatusText.read(done.body().toUtf8());
+                    status.complete(read.node() == member ? Optional.of(read) : Optional.empty());
+                } else {
+                    failed("it refused the request");
+                }
+            } catch (WireException | RuntimeException e) {
+                failed(e.toString());
+            }
+        }
+
+        @Override
+        public void failed(String why) {
+            LOG.debug("member {} did not report its status: {}", member, why);
+            status.complete(Optional.empty());
+        }
+    }
+}

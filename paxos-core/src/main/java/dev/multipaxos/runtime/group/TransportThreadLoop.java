@@ -1,0 +1,100 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.runtime.loop.Job;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.OutOfLine;
+import dev.multipaxos.spi.Transport;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the event loop's turns on a transport thread, so that incoming and outgoing messages need no thread handoff. The
+ * thread that runs this job only waits for the loop to end, and then performs the shutdown.
+ */
+final class TransportThreadLoop implements Job {
+
+    /** The interval for checking whether the application has closed the transport. */
+    private static final long POLL_SECONDS = 1;
+
+    private final EventLoop loop;
+    private final Mailbox<?> mailbox;
+    private final Transport.Host host;
+    private final long tickNanos;
+    private final Runnable turns = this::turn; // allocated once, not per turn
+    private final AtomicBoolean due = new AtomicBoolean(); // a turn is scheduled
+    private final CountDownLatch over = new CountDownLatch(1);
+    private @Nullable Throwable thrown; // written before the latch is released
+
+    /**
+     * Creates the job. Turns begin with {@link #step}.
+     *
+     * @param host the transport's thread
+     * @param tickNanos the maximum interval between turns
+     */
+    TransportThreadLoop(EventLoop loop, Mailbox<?> mailbox, Transport.Host host, long tickNanos) {
+        this.loop = loop;
+        this.mailbox = mailbox;
+        this.host = host;
+        this.tickNanos = tickNanos;
+    }
+
+    @Override
+    public boolean step() throws Exception {
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        host.execute(() ->
+                Thread.currentThread().setContextClassLoader(loader)); // for codecs, as on every thread of the node
+        mailbox.wakeBy(this::scheduleTurn);
+        Runnable endTicks = host.repeat(turns, tickNanos);
+        awaitEnd();
+        endTicks.run();
+        if (thrown instanceof Error error) {
+            throw error;
+        } else if (thrown instanceof Exception exception) {
+            throw exception;
+        }
+        return false;
+    }
+
+    private void awaitEnd() {
+        while (over.getCount() > 0) {
+            try {
+                if (!over.await(POLL_SECONDS, TimeUnit.SECONDS) && host.isOver() && over.getCount() > 0) {
+                    thrown = new IllegalStateException(
+                            "the transport was closed before its node; close only the node, which closes"
+                                    + " the transport");
+                    return;
+                }
+            } catch (InterruptedException e) {
+                // Interrupts are not used to stop this thread.
+            }
+        }
+    }
+
+    private void scheduleTurn() {
+        if (!due.get() && due.compareAndSet(false, true) && over.getCount() > 0) {
+            host.execute(turns);
+        }
+    }
+
+    private void turn() {
+        if (over.getCount() == 0) {
+            return;
+        }
+        due.set(false); // before draining the mailbox, so that a later event schedules another turn
+        try {
+            OutOfLine.run(loop::turn);
+        } catch (Throwable failure) { // rethrown by the waiting thread
+            thrown = failure;
+        }
+        if (thrown != null || loop.isStopping()) {
+            over.countDown();
+        }
+    }
+
+    @Override
+    public void ended() {
+        loop.ended();
+    }
+}

@@ -1,0 +1,99 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Parameters;
+import dev.multipaxos.runtime.environment.Hosting;
+import dev.multipaxos.runtime.execution.SlotExecution;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.session.SessionRules;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects the components of a node. In production they are connected directly. The simulator intercepts the
+ * connections to observe them, and substitutes extreme parameters.
+ */
+public interface Wiring {
+
+    /** Connects all components directly. */
+    Wiring DIRECT = new Wiring() {};
+
+    /** {@return the clocks} */
+    default TimeSource time() {
+        return TimeSource.SYSTEM;
+    }
+
+    /** {@return the clock for the rate limit and the timeouts of snapshot transfers} */
+    default TimeSource transferTime() {
+        return time();
+    }
+
+    /** {@return the rules of the session table; the same on every member} */
+    default SessionRules sessions() {
+        return SessionRules.STANDARD;
+    }
+
+    /** {@return the interval at which members compare their digests, in log time; 0 disables the comparison} */
+    default long intervalMillis() {
+        return 10_000;
+    }
+
+    /**
+     * Returns the protocol parameters to use.
+     *
+     * @param computed the parameters derived from the node's settings
+     */
+    default Parameters parameters(Parameters computed) {
+        return computed;
+    }
+
+    /**
+     * Returns the initial configuration to use.
+     *
+     * @param founded the configuration in the founding record
+     */
+    default Configuration configuration(Configuration founded) {
+        return founded;
+    }
+
+    /**
+     * Wraps the journal that the driver writes to.
+     *
+     * @param durable reports the number of durable records to the driver
+     */
+    default Driver.Journal journal(Driver.Journal journal, LongConsumer durable) {
+        return journal;
+    }
+
+    /** Wraps the network that the driver sends to. */
+    default Driver.Network network(Driver.Network network) {
+        return network;
+    }
+
+    /** Wraps the receiver of the driver's chosen values. */
+    default Driver.Application application(Driver.Application application) {
+        return application;
+    }
+
+    /** Wraps the execution of chosen slots, for both the replay and the applier. */
+    default SlotExecution execution(SlotExecution execution) {
+        return execution;
+    }
+
+    /**
+     * Returns the storage id of an initial member that the leader has not heard from since it started.
+     *
+     * @param node the initial member
+     * @return the storage id that the member wrote into the log, which it can do only after it is confirmed; otherwise
+     *     0
+     */
+    default long announcedStorage(int node) {
+        return 0;
+    }
+
+    /** {@return the resources shared with the other groups of the host; null for a standalone node} */
+    default @Nullable Hosting hosting() {
+        return null;
+    }
+}

@@ -1,0 +1,37 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.ControlMessage;
+
+/**
+ * Requests a snapshot from the leader when a witness needs one. A witness creates no snapshots, and cannot truncate its
+ * log without one. Owned by the event loop.
+ */
+final class WitnessSnapshotRequester {
+
+    private static final long REQUEST_INTERVAL_NANOS = 2_000_000_000;
+
+    private final LoopParts parts;
+    private final Leadership leadership;
+    private long lastRequestNanos;
+
+    WitnessSnapshotRequester(LoopParts parts, Leadership leadership, long nowNanos) {
+        this.parts = parts;
+        this.leadership = leadership;
+        this.lastRequestNanos = nowNanos - REQUEST_INTERVAL_NANOS; // the first request is due immediately
+    }
+
+    /** Sends a request if one is due. */
+    void sweep(long nowNanos) {
+        long fromSlot = parts.snapshots().missing();
+        int leader = leadership.leader();
+        if (fromSlot > 0
+                && leader != 0
+                && nowNanos - lastRequestNanos >= REQUEST_INTERVAL_NANOS
+                && parts.handshake().levels(leader).covers(FeatureLevels.MEMBERS)) {
+            lastRequestNanos = nowNanos;
+            parts.outbox().send(leader, new ControlMessage.SnapshotWanted(fromSlot));
+        }
+    }
+}

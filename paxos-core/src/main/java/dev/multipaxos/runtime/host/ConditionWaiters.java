@@ -1,0 +1,63 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.runtime.loop.StopReason;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks callers that wait for a condition on the host. The loop checks the conditions once per tick. Any thread may
+ * add a waiter.
+ */
+final class ConditionWaiters {
+
+    /**
+     * One waiting caller.
+     * @param isOver the condition, evaluated on the loop
+     * @param deadlineNanos when the wait ends regardless of the condition
+     * @param then receives null, or the reason if the host has stopped; called on the loop, or by {@code add} after the
+     *     stop
+     */
+    private record Wait(BooleanSupplier isOver, long deadlineNanos, Consumer<@Nullable StopReason> then) {}
+
+    private final List<Wait> added = new ArrayList<>(); // guarded by this
+    private @Nullable StopReason ended; // guarded by this
+    private final List<Wait> waiting = new ArrayList<>(); // owned by the loop
+
+    void add(BooleanSupplier isOver, long deadlineNanos, Consumer<@Nullable StopReason> then) {
+        StopReason why;
+        synchronized (this) {
+            why = ended;
+            if (why == null) {
+                added.add(new Wait(isOver, deadlineNanos, then));
+                return;
+            }
+        }
+        then.accept(why);
+    }
+
+    void poll(long nowNanos) {
+        synchronized (this) {
+            waiting.addAll(added);
+            added.clear();
+        }
+        waiting.removeIf(one -> {
+            boolean isOver = one.deadlineNanos() - nowNanos <= 0 || one.isOver().getAsBoolean();
+            if (isOver) {
+                one.then().accept(null);
+            }
+            return isOver;
+        });
+    }
+
+    void failAll(StopReason why, long nowNanos) {
+        synchronized (this) {
+            ended = why;
+        }
+        poll(nowNanos);
+        waiting.forEach(one -> one.then().accept(why));
+        waiting.clear();
+    }
+}

@@ -1,0 +1,182 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Reconciles the groups on this host with the catalog's placements. Owned by the loop; any thread may look up a group.
+ */
+final class GroupReconciler {
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupReconciler.class);
+
+    /**
+     * The maximum number of groups that move to this host at the same time. A move that exceeds {@code ARRIVING_NANOS}
+     * continues, but no longer counts toward the limit.
+     */
+    private static final int ARRIVING_MAX = 256;
+
+    private static final long ARRIVING_NANOS = 60_000_000_000L;
+
+    private final HostLoop loop;
+    private final HostParts host;
+    private final Map<String, HostedType<?, ?, ?>> types = new TreeMap<>();
+    private final Map<Integer, HostedGroup<?, ?, ?>> byId = new ConcurrentHashMap<>();
+    private final ArrayDeque<HostedGroup<?, ?, ?>> unfounded = new ArrayDeque<>();
+    private final ArrayDeque<HostedGroup<?, ?, ?>> awaited = new ArrayDeque<>();
+    private final Map<HostedGroup<?, ?, ?>, Long> arriving = new LinkedHashMap<>(); // Values are start times.
+    private final Set<Integer> ending = new HashSet<>(); // The groups whose local deletion was or will be reported.
+    private boolean isCurrent;
+
+    GroupReconciler(HostLoop loop, HostParts host) {
+        this.loop = loop;
+        this.host = host;
+        host.settings().types().forEach(type -> types.put(type.name(), new HostedType<>(host, type)));
+    }
+
+    @Nullable
+    HostedGroup<?, ?, ?> get(int id) {
+        return byId.get(id);
+    }
+
+    Collection<HostedGroup<?, ?, ?>> all() {
+        return byId.values();
+    }
+
+    @Nullable
+    HostedType<?, ?, ?> type(String name) {
+        return types.get(name);
+    }
+
+    /** Applies the changes in the catalog. */
+    void follow() {
+        for (Integer id = host.catalog().nextChanged();
+                id != null;
+                id = host.catalog().nextChanged()) {
+            follow(id);
+        }
+        while (isCurrent && !unfounded.isEmpty()) {
+            open(unfounded.remove());
+        }
+        if (isCurrent && !awaited.isEmpty()) {
+            letArrive();
+        }
+    }
+
+    private void follow(int id) {
+        GroupEntry entry = host.catalog().group(id);
+        Placement own = entry == null ? null : entry.on(host.self());
+        HostedGroup<?, ?, ?> group = byId.get(id);
+        if (group != null
+                && (entry == null
+                        || entry.ending()
+                        || own == null
+                        || own.number() != group.own().number())) {
+            delete(group);
+            group = null;
+        }
+        if (entry == null || own == null) {
+            ending.remove(id);
+        } else if (entry.ending()) {
+            if (isCurrent && ending.add(id)) {
+                CatalogCommand ended = new CatalogCommand.Ended(id, host.self());
+                host.storage()
+                        .delete(
+                                own.number(),
+                                () -> host.mailbox()
+                                        .add(ignored -> loop.catalog().report(ended)));
+            }
+        } else if (group == null) {
+            add(entry, own);
+        } else if (!entry.equals(group.entry())) {
+            group.follow(entry);
+            if (!entry.isMoving()) {
+                arriving.remove(group);
+            }
+        }
+    }
+
+    /**
+     * Opens a group immediately if the journal contains it. Other groups wait until the catalog is known to be current.
+     * After a crash, the catalog may still list a placement that has ended and was deleted, and that member would
+     * restart without its promises.
+     */
+    private void add(GroupEntry entry, Placement own) {
+        HostedType<?, ?, ?> type = types.get(entry.type());
+        if (type == null) {
+            String missing = "group \"" + entry.name() + "\" on host " + host.self() + " is of type \"" + entry.type()
+                    + "\", but the host was started with only " + types.keySet() + ": add it with types(…)";
+            if (host.journal().has(own.number())) {
+                throw new IllegalStateException(missing);
+            }
+            // The group was placed here before the catalog learned which types this run supports.
+            LOG.atLevel(host.herald().level(Level.WARN)).log("{}, or move the group. It does not run here", missing);
+            return;
+        }
+        HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, type, entry, own);
+        byId.put(entry.id(), group);
+        if (host.journal().has(own.number())) {
+            group.open();
+        } else {
+            (own.moves() == 0 ? unfounded : awaited).add(group);
+        }
+    }
+
+    private void letArrive() {
+        arriving.entrySet()
+                .removeIf(one -> one.getKey().isStopped() || loop.nowNanos() - one.getValue() >= ARRIVING_NANOS);
+        while (!awaited.isEmpty() && arriving.size() < ARRIVING_MAX) {
+            HostedGroup<?, ?, ?> next = awaited.remove();
+            if (open(next)) {
+                arriving.put(next, loop.nowNanos());
+            }
+        }
+    }
+
+    private static boolean open(HostedGroup<?, ?, ?> group) {
+        if (!group.isStopped()) {
+            group.open();
+        }
+        return !group.isStopped();
+    }
+
+    private void delete(HostedGroup<?, ?, ?> group) {
+        byId.remove(group.entry().id());
+        arriving.remove(group);
+        group.stop(null);
+
+        String name = group.entry().name();
+        int number = group.own().number();
+        host.storage().delete(number, () -> host.herald().dispatch(listener -> listener.groupLeft(name, number)));
+    }
+
+    /**
+     * Called when the catalog has executed a command of this run, and hence all commands that earlier runs acted on.
+     */
+    void onCurrent() {
+        follow();
+        Set<Integer> kept = all().stream().map(group -> group.own().number()).collect(Collectors.toSet());
+        for (int number : host.journal().numbers()) {
+            if (!kept.contains(number)) {
+                host.storage().delete(number, () -> {});
+            }
+        }
+        isCurrent = true;
+        host.catalog().groups().stream().filter(GroupEntry::ending).forEach(entry -> follow(entry.id()));
+        follow();
+    }
+}

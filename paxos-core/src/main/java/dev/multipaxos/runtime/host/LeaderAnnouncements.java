@@ -1,0 +1,70 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.wire.catalog.HostHeartbeat;
+import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The leadership claims that this host sends to one peer: the latest claim for each group, numbered in order of
+ * creation. The peer acknowledges the number up to which it has all claims. This identifies lost claims exactly, and a
+ * restarted peer receives all claims again. Owned by the loop.
+ */
+final class LeaderAnnouncements {
+
+    /** Keeps a heartbeat within the size of a short frame, because short frames are delivered in order. */
+    private static final int IN_A_BEAT_MAX = 256;
+
+    private final TreeMap<Long, Claim> byNumber = new TreeMap<>();
+    private final Map<Integer, Long> numbers = new HashMap<>(); // Keyed by group.
+    private final TreeSet<Long> withdrawals = new TreeSet<>();
+    private long last;
+    private long sentUpTo;
+
+    void make(Claim claim) {
+        Long before = numbers.put(claim.group(), ++last);
+        if (before != null) {
+            byNumber.remove(before);
+            withdrawals.remove(before);
+        }
+        byNumber.put(last, claim);
+        if (claim.isWithdrawn()) {
+            withdrawals.add(last);
+        }
+    }
+
+    boolean hasUnsent() {
+        return sentUpTo < last;
+    }
+
+    /** {@return the claims for the next heartbeat} */
+    HostHeartbeat.Claims next() {
+        long from = sentUpTo;
+        List<Claim> claims = new ArrayList<>();
+        sentUpTo = last;
+        for (Map.Entry<Long, Claim> claim : byNumber.tailMap(from, false).entrySet()) {
+            if (claims.size() == IN_A_BEAT_MAX) {
+                sentUpTo = claim.getKey() - 1;
+                break;
+            }
+            claims.add(claim.getValue());
+        }
+        return new HostHeartbeat.Claims(from, sentUpTo, claims);
+    }
+
+    /** Handles the peer's acknowledgement of the claims made since this host started. */
+    void onHeard(HostHeartbeat.Heard heard) {
+        while (!withdrawals.isEmpty() && withdrawals.first() <= heard.claims()) {
+            Claim withdrawal = Objects.requireNonNull(byNumber.remove(withdrawals.pollFirst()));
+            numbers.remove(withdrawal.group());
+        }
+        if (heard.lacksClaims()) {
+            sentUpTo = Math.min(sentUpTo, heard.claims());
+        }
+    }
+}

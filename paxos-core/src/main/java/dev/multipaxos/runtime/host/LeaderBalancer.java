@@ -1,0 +1,123 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Transfers the leadership of groups to hosts that have less load or are the preferred leader. It examines all groups
+ * once a second. Owned by the loop.
+ */
+final class LeaderBalancer {
+
+    private static final int TRANSFERS_MAX = 100;
+
+    /** A host receives groups only while its load is below this fraction of the sender's, which prevents flapping. */
+    private static final double MARGIN = 0.8;
+
+    /** The number of election timeouts for which a host must have been reachable before it receives a group. */
+    private static final int STEADY_ELECTIONS = 8;
+
+    /** The number of election timeouts for which a leader keeps its group, unless another leader is preferred. */
+    private static final int STAY_ELECTIONS = 40;
+
+    /**
+     * The number of consecutive checks that must find an imbalance. Peers' load reports are up to a second old, so load
+     * that reaches all hosts at the same time looks uneven at first.
+     */
+    private static final int UNEVEN_CHECKS = 3;
+
+    private static final long LEADERLESS_NANOS = 5_000_000_000L;
+
+    private final HostParts host;
+    private final Peers peers;
+    private final long electionNanos;
+    private long load;
+    private long unevenChecks; // The number of consecutive checks that found an imbalance.
+
+    LeaderBalancer(HostParts host, Peers peers) {
+        this.host = host;
+        this.peers = peers;
+        this.electionNanos = host.timing().electionTimeout().toNanos();
+    }
+
+    /** {@return the total weight of the groups that this host leads} */
+    long load() {
+        return load;
+    }
+
+    void rebalance(Collection<HostedGroup<?, ?, ?>> groups, long nowNanos) {
+        List<HostedGroup<?, ?, ?>> led = new ArrayList<>();
+        int self = host.self();
+        load = 0;
+        for (HostedGroup<?, ?, ?> group : groups) {
+            GroupView view = group.view();
+            view.count();
+            if (view.leader() == self) {
+                load += view.weight();
+                led.add(group);
+            } else if (group.running() != null && view.takeLeaderless(nowNanos, LEADERLESS_NANOS)) {
+                String name = group.entry().name();
+                host.herald().dispatch(listener -> listener.groupLeaderless(name));
+            }
+        }
+        Map<Integer, Long> loads = eligibleHostLoads();
+        unevenChecks = loads.values().stream().anyMatch(other -> other < MARGIN * load) ? unevenChecks + 1 : 0;
+        boolean isUneven = unevenChecks >= UNEVEN_CHECKS;
+        int left = TRANSFERS_MAX;
+        for (int i = 0; i < led.size() && left > 0; i++) {
+            HostedGroup<?, ?, ?> group = led.get(i);
+            left -= (isUneven || group.entry().preferred() != 0) && handOver(group, loads, nowNanos) ? 1 : 0;
+        }
+    }
+
+    /** {@return the loads of the hosts that can be given groups} */
+    private Map<Integer, Long> eligibleHostLoads() {
+        Map<Integer, Long> loads = new HashMap<>();
+        for (int id : peers.inTouch()) {
+            Peer peer = peers.get(id);
+            if (peer.lastStatus().able()
+                    && peer.steadyTicks()
+                            >= (long) STEADY_ELECTIONS * host.timing().electionTicks()) {
+                loads.put(id, peer.lastStatus().load());
+            }
+        }
+        return loads;
+    }
+
+    private boolean handOver(HostedGroup<?, ?, ?> group, Map<Integer, Long> loads, long nowNanos) {
+        GroupEntry entry = group.entry();
+        long weight = group.view().weight();
+        Placement successor = entry.isMoving() ? null : successor(entry, weight, loads);
+        if (successor == null
+                || !group.view()
+                        .takeHandOver(nowNanos, (entry.preferred() == 0 ? STAY_ELECTIONS : 1) * electionNanos)) {
+            return false;
+        }
+        group.handOver(successor);
+        loads.merge(successor.host(), weight, Long::sum);
+        load -= weight;
+        return true;
+    }
+
+    private @Nullable Placement successor(GroupEntry entry, long weight, Map<Integer, Long> loads) {
+        if (entry.preferred() != 0) {
+            return loads.containsKey(entry.preferred()) ? entry.on(entry.preferred()) : null;
+        }
+        Placement successor = null;
+        long lowest = Long.MAX_VALUE;
+        for (Placement one : entry.placements()) {
+            long other = loads.getOrDefault(one.host(), Long.MAX_VALUE);
+            if (other < lowest && other < MARGIN * load && other + weight <= load - weight) {
+                successor = one;
+                lowest = other;
+            }
+        }
+        return successor;
+    }
+}

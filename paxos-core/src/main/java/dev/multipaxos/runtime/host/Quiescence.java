@@ -1,0 +1,218 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.node.HostedNode;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a group's replica needs ticks and when it may be quiescent. The replica receives ticks only while work
+ * is pending or data is missing. It learns that its leader is alive from the heartbeats of the leader's host. Only
+ * liveness depends on this class: a claim is passed to the replica as a heartbeat that the leader could have sent, and
+ * safety never depends on ticks. Owned by the loop.
+ */
+final class Quiescence {
+
+    private final HostParts host;
+    private final Peers peers;
+    private final HostedNode<?, ?> node;
+    private final Replica replica;
+    private GroupEntry entry;
+    private long metEpoch = -1;
+    private boolean isOrphaned = true; // Whether there is no leader to wait for.
+    private @Nullable Claim claimed;
+
+    Quiescence(HostParts host, Peers peers, HostedNode<?, ?> node, GroupEntry entry) {
+        this.host = host;
+        this.peers = peers;
+        this.node = node;
+        this.replica = node.replica();
+        this.entry = entry;
+        node.trust(host.catalogNode());
+    }
+
+    /** Handles a change to the group's catalog entry. */
+    void follow(GroupEntry now) {
+        withdraw();
+        entry.placements().forEach(placement -> node.forget(placement.member()));
+        entry = now;
+        metEpoch = -1;
+        claim(true);
+    }
+
+    /** Updates the node's view of which members are reachable, if that may have changed. Called before each turn. */
+    void meet() {
+        if (metEpoch == peers.epoch()) {
+            return;
+        }
+        metEpoch = peers.epoch();
+        for (Placement other : entry.placements()) {
+            if (other.host() != host.self()
+                    && peers.get(other.host()).lastStatus().life() != 0) {
+                node.meet(other.member(), host.catalogNode(), other.host(), isInTouch(other.member()));
+            }
+        }
+        if (replica.leader() != 0 && !isInTouch(replica.leader())) {
+            node.handle(new Input.LeaderLost(false));
+            isOrphaned = true;
+        }
+    }
+
+    private boolean isInTouch(int member) {
+        int on = Placement.hostOf(member);
+        return on == host.self() ? member == replica.self() : peers.get(on).isInTouch();
+    }
+
+    // ---- while this host leads
+
+    /**
+     * Notifies the other hosts if this host has gained or lost leadership.
+     * @param rests whether to announce the chosen prefix too, because no group heartbeat will carry it
+     */
+    void claim(boolean rests) {
+        if (!replica.isLeader()) {
+            withdraw();
+        } else if (claimed == null
+                || !claimed.ballot().equals(replica.ballot())
+                || (rests && claimed.chosenUpTo() < replica.chosenUpTo())) {
+            claimed = new Claim(entry.id(), replica.ballot(), replica.chosenUpTo());
+            sendToAll(claimed);
+        }
+    }
+
+    void withdraw() {
+        if (claimed != null) {
+            claimed = null;
+            sendToAll(new Claim(entry.id(), Ballot.ZERO, 0));
+        }
+    }
+
+    private void sendToAll(Claim claim) {
+        for (Placement other : entry.placements()) {
+            if (other.host() != host.self()) {
+                peers.get(other.host()).outgoingClaims().make(claim);
+            }
+        }
+    }
+
+    // ---- visits
+
+    /** {@return whether the replica already has all the information in a claim} */
+    boolean agreesWith(Claim claim) {
+        return !claim.isWithdrawn()
+                && replica.leader() == claim.ballot().node()
+                && !claim.ballot().isBelow(replica.promised())
+                && claim.chosenUpTo() <= replica.chosenUpTo();
+    }
+
+    /** {@return whether ticks would have no effect until a message or claim arrives, or a host's state changes} */
+    boolean mayRest() {
+        Claim heard = highestClaim(true);
+        if (replica.isLeader()) {
+            boolean isDeposed = heard != null && replica.ballot().isBelow(heard.ballot());
+            return replica.isAtRest() && !isDeposed && hasQuorum(0);
+        }
+        return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard);
+    }
+
+    /** Passes the hosts' knowledge of the leader to the replica, and returns whether ticks should follow. */
+    boolean advise() {
+        Claim heard = highestClaim(true);
+        if (heard != null) {
+            int leader = heard.ballot().node();
+            long storage = peers.get(Placement.hostOf(leader)).lastStatus().storageId();
+            node.handle(new Input.Received(
+                    leader, storage, new Message.Heartbeat(heard.ballot(), heard.chosenUpTo(), 0, 0, 0, 0)));
+        }
+        isOrphaned &= replica.leader() == 0;
+        if (isOrphaned && isFirstCandidate() && canElect()) {
+            isOrphaned = false;
+            node.handle(new Input.LeaderLost(true));
+            return false;
+        }
+        return true;
+    }
+
+    /** {@return the highest claim from the other members' hosts, among either the reachable or the unreachable ones} */
+    private @Nullable Claim highestClaim(boolean inTouch) {
+        Claim highest = null;
+        for (Placement other : entry.placements()) {
+            Claim claim =
+                    other.host() == host.self() ? null : peers.get(other.host()).claim(entry.id());
+            if (claim != null
+                    && claim.ballot().node() == other.member()
+                    && isInTouch(other.member()) == inTouch
+                    && (highest == null || highest.ballot().isBelow(claim.ballot()))) {
+                highest = claim;
+            }
+        }
+        return highest;
+    }
+
+    /**
+     * Checks whether an election could succeed. Hosts that can reach a leader would reject it, so one bad link does not
+     * wake any group. During a membership change the voters are not known here, so an election is assumed to be
+     * possible.
+     */
+    private boolean canElect() {
+        Register register = replica.register();
+        if (entry.isMoving()
+                || !register.isSettled()
+                || !register.isMember(entry.newest().member())) {
+            return true;
+        }
+        Claim unheard = highestClaim(false);
+        boolean mayLead = unheard != null && !unheard.ballot().isBelow(replica.promised());
+        return hasQuorum(
+                unheard != null && mayLead ? Placement.hostOf(unheard.ballot().node()) : 0);
+    }
+
+    /** {@return whether the reachable members form a quorum, excluding those that can reach host {@code without}} */
+    private boolean hasQuorum(int without) {
+        Configuration members = replica.register().members();
+        long votes = 0;
+        for (int i = 0; i < members.size(); i++) {
+            int member = members.member(i);
+            if (member == replica.self()
+                    || (isInTouch(member)
+                            && !peers.get(Placement.hostOf(member))
+                                    .lastStatus()
+                                    .inTouch()
+                                    .contains(without))) {
+                votes |= members.bit(member);
+            }
+        }
+        return members.isPhase1Quorum(votes);
+    }
+
+    /** Selects one live member to campaign immediately. The choice varies by group, which spreads the leaders. */
+    private boolean isFirstCandidate() {
+        int first = 0;
+        long highest = Long.MIN_VALUE;
+        for (Placement one : entry.placements()) {
+            Peer peer = one.host() == host.self() ? null : peers.get(one.host());
+            if (peer != null && peer.isInTouch() && peer.lacksClaims()) {
+                return false;
+            }
+            boolean can = isInTouch(one.member())
+                    && replica.register().isMember(one.member())
+                    && (peer == null ? peers.isAble() : peer.lastStatus().able());
+            long rank = one.host() == entry.preferred()
+                    ? Long.MAX_VALUE
+                    : new SplittableRandom((long) entry.id() << 32 | one.host()).nextLong();
+            if (can && rank >= highest) {
+                first = one.member();
+                highest = rank;
+            }
+        }
+        return first == replica.self();
+    }
+}

@@ -1,0 +1,64 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.core.Voter;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.HostEntry;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes a group's membership to match the catalog. The current leader does this without keeping any state. The id of
+ * a change is the number of the newest placement, and these numbers only increase, so a leader with a stale catalog
+ * cannot undo a later change.
+ */
+final class ReplicaMover {
+
+    private ReplicaMover() {}
+
+    /** {@return whether the group's log records that only the staying placements are still needed} */
+    static boolean isDone(GroupEntry entry, Register register) {
+        return register.isSettled() && lastChange(register) == entry.newest().number();
+    }
+
+    private static long lastChange(Register register) {
+        List<Register.Change> changes = register.changes();
+        return changes.isEmpty() ? 0 : changes.get(changes.size() - 1).id();
+    }
+
+    /**
+     * {@return the change that the leader should request; null if none is needed, or if a new member has not made
+     * contact yet or cannot participate}
+     */
+    static Input.@Nullable Change next(HostParts host, Peers peers, GroupEntry entry, Replica replica) {
+        Register register = replica.register();
+        if (!register.isSettled() || lastChange(register) >= entry.newest().number()) {
+            return null;
+        }
+        List<Voter> voters = new ArrayList<>();
+        List<Integer> unable = new ArrayList<>();
+        for (Placement one : entry.staying()) {
+            HostEntry known = host.catalog().host(one.host());
+            boolean isAble = one.host() == host.self()
+                    ? peers.isAble()
+                    : peers.get(one.host()).isInTouch()
+                            && peers.get(one.host()).lastStatus().able();
+            boolean isNew = !register.isMember(one.member());
+            if (known == null || (isNew && (!isAble || replica.storage(one.member()) == 0))) {
+                return null;
+            }
+            voters.add(new Voter(one.member(), known.storageId()));
+            if (!isAble) {
+                unable.add(one.member());
+            }
+        }
+        Configuration members = new Configuration(entry.quorums(), voters);
+        return new Input.Change(new Value.Reconfigure(entry.newest().number(), register.version(), members), unable);
+    }
+}

@@ -1,0 +1,180 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.Timing;
+import dev.multipaxos.runtime.loop.TimeSource;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Schedules the periodic visits of groups. A group is awake from its last turn until a visit finds nothing to do, and
+ * is visited once per heartbeat interval. The rate of groups that receive ticks is capped. When thousands are awake,
+ * time passes more slowly for all of them, so that retries and elections do not add to the load that caused them. A
+ * quiescent group is not tracked unless it has set an alarm. Owned by the loop.
+ */
+final class TickScheduler {
+
+    /** The scheduling state of one group. */
+    static final class Place {
+        private final HostedGroup<?, ?, ?> group;
+        private volatile boolean isAwake;
+        private boolean isQueued;
+        private boolean hasAlarm;
+        private long excusedUntil; // While isExcused is set, no visit is needed before this time.
+        private boolean isExcused;
+        private boolean isSummoned; // Whether the next visit must not be skipped.
+        private boolean isCalm; // Whether the group was calm after its last turn.
+        private long busySince;
+        private long nanos; // The time at which the group was queued, or at which its alarm is due.
+
+        Place(HostedGroup<?, ?, ?> group) {
+            this.group = group;
+        }
+
+        /** {@return whether the group is not quiescent} Any thread may call this. */
+        boolean isAwake() {
+            return isAwake;
+        }
+    }
+
+    private static final int TICKED_IN_A_MILLISECOND = 20;
+
+    /**
+     * The maximum number of consecutive visits skipped for a group that keeps choosing values without becoming calm.
+     */
+    private static final int BUSY_VISITS = 8;
+
+    /** The number of election timeouts for which a calm group waits for another command before it becomes quiescent. */
+    private static final int LINGER_ELECTIONS = 4;
+
+    /** The maximum delay of an alarm, so that a clock adjustment is eventually noticed. */
+    private static final long ALARM_NANOS_MAX = 60_000_000_000L;
+
+    private final TimeSource time;
+    private final long tickNanos;
+    private final ArrayDeque<Place> hurried = new ArrayDeque<>();
+    private final ArrayDeque<Place> awake = new ArrayDeque<>(); // Ordered by time.
+    private final TreeSet<Place> alarms = new TreeSet<>(Comparator.<Place>comparingLong(place -> place.nanos)
+            .thenComparingInt(place -> place.group.own().number()));
+    private final long lingerNanos;
+    private long nowNanos;
+    private long intervalNanos;
+
+    TickScheduler(TimeSource time, Timing timing) {
+        this.time = time;
+        this.tickNanos = timing.tick().toNanos();
+        this.nowNanos = time.nanoTime();
+        this.lingerNanos = LINGER_ELECTIONS * timing.electionTimeout().toNanos();
+        this.intervalNanos = timing.heartbeat().toNanos();
+    }
+
+    int awake() {
+        return hurried.size() + awake.size();
+    }
+
+    /** Schedules a visit after one heartbeat interval, unless one is already scheduled. */
+    void wake(Place place) {
+        place.isSummoned = true;
+        queue(place, awake);
+    }
+
+    /** Schedules another visit for a group that was just visited. */
+    void again(Place place) {
+        queue(place, awake);
+    }
+
+    /**
+     * Records a group's turn. A group whose log has grown needs no ticks for now.
+     * @param hasGrown whether the group voted or learned a chosen value
+     * @param calmNanos how long the group can safely go without a visit; 0 if it is not calm
+     */
+    void turned(Place place, boolean hasGrown, long calmNanos) {
+        if (place.isCalm || !place.isAwake) {
+            place.busySince = nowNanos;
+        }
+        boolean wasCalm = place.isCalm;
+        place.isCalm = calmNanos > 0;
+        if (place.isCalm && (hasGrown || (place.isExcused && !wasCalm))) {
+            excuse(place, Math.min(calmNanos, lingerNanos));
+        } else if (!place.isCalm && (hasGrown || (place.isExcused && wasCalm))) {
+            excuse(place, Math.min(intervalNanos, place.busySince + BUSY_VISITS * intervalNanos - nowNanos));
+        }
+        queue(place, awake);
+    }
+
+    private void excuse(Place place, long nanos) {
+        place.isExcused = true;
+        place.excusedUntil = nowNanos + nanos;
+    }
+
+    /** Schedules a visit of a quiescent group as soon as possible. */
+    void hurry(Place place) {
+        place.isSummoned = true;
+        queue(place, hurried);
+    }
+
+    private void queue(Place place, ArrayDeque<Place> in) {
+        if (!place.isQueued) {
+            clearAlarm(place);
+            place.isQueued = true;
+            place.isAwake = true;
+            place.nanos = nowNanos;
+            in.add(place);
+        }
+    }
+
+    /** Makes a group quiescent for at most {@code nanos}; {@link Long#MAX_VALUE} means indefinitely. */
+    void rest(Place place, long nanos) {
+        if (place.isQueued) {
+            return;
+        }
+        remove(place);
+        if (nanos != Long.MAX_VALUE) {
+            place.nanos = nowNanos + Math.max(1, Math.min(nanos, ALARM_NANOS_MAX));
+            place.hasAlarm = alarms.add(place);
+        }
+    }
+
+    void remove(Place place) {
+        clearAlarm(place);
+        place.isAwake = false;
+    }
+
+    private void clearAlarm(Place place) {
+        if (place.hasAlarm) {
+            alarms.remove(place);
+            place.hasAlarm = false;
+        }
+    }
+
+    /**
+     * Handles a tick by visiting groups from both queues, for at most half a tick.
+     * @param interval the time between two visits of a group
+     */
+    void turn(long now, long interval) {
+        intervalNanos = interval;
+        nowNanos = now;
+        while (!alarms.isEmpty() && alarms.first().nanos - now <= 0) {
+            hurry(alarms.first());
+        }
+        long left = TICKED_IN_A_MILLISECOND * TimeUnit.NANOSECONDS.toMillis(tickNanos);
+        long begun = time.nanoTime();
+        for (int visits = 1; left > 0 && (visits % 32 != 0 || time.nanoTime() - begun < tickNanos / 2); visits++) {
+            boolean isDue = !awake.isEmpty() && now - awake.getFirst().nanos >= intervalNanos - tickNanos / 2;
+            Place next = isDue && (visits % 4 == 0 || hurried.isEmpty()) ? awake.remove() : hurried.poll();
+            if (next == null) {
+                return;
+            }
+            next.isQueued = false;
+            if (next.isExcused && !next.isSummoned && now - next.excusedUntil < 0) {
+                again(next);
+            } else {
+                next.isExcused = false;
+                next.isSummoned = false;
+                next.busySince = now;
+                left -= next.group.visit() ? 1 : 0;
+            }
+        }
+    }
+}

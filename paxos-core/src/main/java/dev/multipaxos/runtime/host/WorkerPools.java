@@ -1,0 +1,81 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.runtime.execution.ApplicationCode;
+import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.loop.NodeThread;
+import dev.multipaxos.runtime.node.HostedNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The worker pools that a host's groups share.
+ *
+ * @param apply opens groups and runs their state machines
+ * @param catalog runs the catalog's state machine, so that a hung application state machine cannot delay it
+ * @param check decodes commands before they enter a log
+ * @param catchUp reads the journal for lagging members
+ * @param transfer sends and fetches snapshots
+ * @param smallSnapshots writes the snapshots of groups without files, so that they do not wait for a large one
+ * @param largeSnapshots writes the other snapshots
+ */
+record WorkerPools(
+        WorkerPool apply,
+        WorkerPool catalog,
+        WorkerPool check,
+        WorkerPool catchUp,
+        WorkerPool transfer,
+        WorkerPool smallSnapshots,
+        WorkerPool largeSnapshots) {
+
+    /**
+     * Creates the pools. If no state machine has a store, a hung state machine can access the storage only while it is
+     * being opened or restored.
+     */
+    WorkerPools(boolean hasStores) {
+        this(
+                new WorkerPool(
+                        "apply",
+                        true,
+                        thread -> hasStores
+                                || ApplicationCode.isIn(thread, HostedType.class)
+                                || ApplicationCode.isIn(thread, SnapshotRestorer.class)),
+                new WorkerPool("catalog", false),
+                new WorkerPool("check", true),
+                new WorkerPool("catchup", false),
+                new WorkerPool("transfer", false),
+                new WorkerPool("snapshot", true),
+                new WorkerPool("snapshot-large", true));
+    }
+
+    List<WorkerPool> all() {
+        return List.of(apply, catalog, check, catchUp, transfer, smallSnapshots, largeSnapshots);
+    }
+
+    /** Queues the tasks that the loop has scheduled. */
+    void push() {
+        apply.push();
+        catalog.push();
+        check.push();
+        catchUp.push();
+        transfer.push();
+    }
+
+    /** {@return the threads, not started} */
+    List<Thread> threads(int host, Consumer<Throwable> failed) {
+        int many = Math.max(2, Math.min(16, Runtime.getRuntime().availableProcessors()));
+        List<Thread> threads = new ArrayList<>();
+        for (WorkerPool workerPool : all()) {
+            int count = workerPool.equals(apply) ? many : workerPool.equals(check) ? 2 : 1;
+            for (int i = 1; i <= count; i++) {
+                String name = "paxos-" + host + "-" + workerPool.name() + (count == 1 ? "" : "-" + i);
+                Thread thread = new NodeThread(name, workerPool, failed);
+                threads.add(
+                        workerPool.equals(check)
+                                ? new Thread(null, thread, name, HostedNode.CHECK_STACK_BYTES)
+                                : thread);
+            }
+        }
+        return threads;
+    }
+}

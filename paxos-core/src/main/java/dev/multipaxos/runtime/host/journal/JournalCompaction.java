@@ -1,0 +1,216 @@
+package dev.multipaxos.runtime.host.journal;
+
+import dev.multipaxos.Retention;
+import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
+import dev.multipaxos.spi.StorageException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compacts the shared journal. A segment can be deleted only when no group needs it, so a sweep visits all groups. Each
+ * group takes a snapshot if it has executed commands, and appends again its state that belongs to no slot. If a group
+ * still needs records from before the last sweep, they are appended again too. This happens when the group has stopped,
+ * lacks a quorum or cannot write a snapshot. Finally, the storage is trimmed once for all groups. On a full disk, the
+ * sweep pauses until its next step fits.
+ *
+ * <p>Owned by the storage thread, which runs a small step of the sweep between two fsyncs.
+ */
+final class JournalCompaction {
+
+    /** The next sweep is delayed by this many bytes of new records for each byte that the last sweep rewrote. */
+    private static final int NEW_FOR_EACH_REPEATED = 4;
+
+    private static final int ASKED_MAX = 256;
+    private static final int STEP_BYTES = 128 << 10;
+
+    /** The approximate maximum that a group appends again, apart from its snapshot and its log. */
+    private static final int RESTATED_BYTES = 512;
+
+    /**
+     * The interval between sweeps while disk space is low or the journal is corrupt. While space is low, it is also the
+     * maximum wait for a snapshot.
+     */
+    private static final long URGENT_NANOS = 10_000_000_000L;
+
+    private final SharedJournal journal;
+    private final Retention retention;
+    private final Runnable begun;
+    private final ArrayDeque<GroupStorage> unvisited = new ArrayDeque<>();
+    private final Set<GroupStorage> asked = new LinkedHashSet<>(); // The groups that were asked for a snapshot.
+    private final ArrayDeque<GroupStorage> ready = new ArrayDeque<>();
+    private final List<GroupTrim> trims = new ArrayList<>();
+    private @Nullable LogCopy copy;
+    private boolean isInProgress;
+    private boolean isImpatient; // Snapshots have timed out, so this sweep does not wait for further ones.
+    private boolean wasSpaceLow; // Whether disk space was low when the last sweep began.
+    private long begunPosition;
+    private long askedPosition; // The journal position at the last snapshot request.
+    private long askedNanos;
+    private long endedPosition;
+    private long repeatedBytes;
+    // The journal below this position is not retained for lagging members. 0 if the sweep is not urgent.
+    private long urgentBelow;
+
+    /**
+     * Creates the sweep after the journal has been replayed.
+     * @param begun runs when a sweep begins
+     * @param foundBytes the number of replayed journal bytes that no snapshot covers
+     */
+    JournalCompaction(SharedJournal journal, Retention retention, Runnable begun, long foundBytes, long nowNanos) {
+        this.journal = journal;
+        this.retention = retention;
+        this.begun = begun;
+        this.begunPosition = journal.position() - foundBytes;
+        this.endedPosition = begunPosition;
+        this.askedNanos = nowNanos - URGENT_NANOS;
+    }
+
+    boolean hasWork() {
+        return isInProgress && (mayAppend() || isComplete() || mayVisit());
+    }
+
+    private boolean isComplete() {
+        return copy == null && ready.isEmpty() && asked.isEmpty() && unvisited.isEmpty();
+    }
+
+    /** {@return whether a group is waiting for its records to be appended again, and the next step fits on the disk} */
+    private boolean mayAppend() {
+        GroupStorage next = copy != null ? copy.part() : ready.peek();
+        if (next == null) {
+            return false;
+        }
+        long logBytes = copy == null ? 0 : Math.min(next.logBytes(), GroupStorage.READ_BYTES);
+        return journal.hasSpaceFor(logBytes + next.snapshots().smallBytes() + RESTATED_BYTES);
+    }
+
+    private boolean mayVisit() {
+        return !unvisited.isEmpty() && asked.size() < ASKED_MAX;
+    }
+
+    /** {@return how many bytes of the journal are retained for lagging members} */
+    long keepBytes() {
+        return isSpaceLow() ? 0 : Math.min(retention.keepBytes(), journal.position() - urgentBelow);
+    }
+
+    void step(long nowNanos) throws StorageException {
+        journal.measureFreeSpace();
+        if (!isInProgress) {
+            beginIfDue(nowNanos);
+            return;
+        }
+        boolean waitsTooLong = journal.position() - askedPosition > intervalBytes()
+                || (isSpaceLow() && nowNanos - askedNanos > URGENT_NANOS);
+        if (waitsTooLong) {
+            isImpatient |= !asked.isEmpty();
+            ready.addAll(asked);
+            asked.clear();
+        }
+        while (mayVisit()) {
+            visit(unvisited.remove(), nowNanos);
+        }
+        long until = repeatedBytes + STEP_BYTES;
+        while (repeatedBytes < until && mayAppend()) {
+            if (copy == null) {
+                pass(ready.remove());
+            } else {
+                continueCopy(copy);
+            }
+            journal.measureFreeSpace();
+        }
+        if (isComplete()) {
+            end(nowNanos);
+        }
+    }
+
+    private long intervalBytes() {
+        return retention.snapshotEveryBytes() + NEW_FOR_EACH_REPEATED * repeatedBytes;
+    }
+
+    private boolean isSpaceLow() {
+        return journal.space().level() != DiskSpace.Level.PLENTY;
+    }
+
+    private void beginIfDue(long nowNanos) throws StorageException {
+        long urgent = 0;
+        if (nowNanos - askedNanos >= URGENT_NANOS) {
+            // A sweep that rewrites more than was appended since the last sweep would only fill the disk.
+            wasSpaceLow &= isSpaceLow();
+            boolean mayMakeRoom =
+                    isSpaceLow() && (!wasSpaceLow || journal.position() - endedPosition > repeatedBytes + STEP_BYTES);
+            urgent = mayMakeRoom ? journal.position() : journal.takeDamage();
+        }
+        if (journal.takeRolled()) { // A key rotation is finishing, so no older segment may remain.
+            journal.sync();
+            urgent = journal.position();
+        }
+        if (urgent > 0 || journal.position() - begunPosition >= intervalBytes()) {
+            journal.sync();
+            isInProgress = true;
+            isImpatient = false;
+            wasSpaceLow = isSpaceLow();
+            urgentBelow = Math.min(urgent, journal.position());
+            begunPosition = journal.position();
+            repeatedBytes = 0;
+            unvisited.addAll(journal.parts().values());
+            begun.run();
+        }
+    }
+
+    private void visit(GroupStorage part, long nowNanos) {
+        GroupStorage.Owner owner = part.owner();
+        if (owner == null || !part.wantsSnapshot()) {
+            ready.add(part);
+            return;
+        }
+        (isImpatient ? ready : asked).add(part);
+        askedPosition = journal.position();
+        askedNanos = nowNanos;
+        owner.takeSnapshot(() -> journal.later(() -> {
+            if (asked.remove(part)) {
+                ready.add(part);
+            }
+        }));
+    }
+
+    /** Starts to copy a group's log, if that is needed. A long log is not copied if the disk is nearly full. */
+    private void pass(GroupStorage part) throws StorageException {
+        long last = part.pass(urgentBelow > 0);
+        if (last == 0 || part.logBytes() > journal.space().usableBytes() / 2) {
+            restate(part, 0);
+        } else {
+            copy = new LogCopy(journal, part, last);
+        }
+    }
+
+    private void continueCopy(LogCopy under) throws StorageException {
+        repeatedBytes += under.step();
+        if (under.isOver()) {
+            if (!under.isWhole()) {
+                under.part().cannotBeCopied();
+            }
+            copy = null;
+            restate(under.part(), under.isWhole() ? begunPosition : 0);
+        }
+    }
+
+    private void restate(GroupStorage part, long copiedFrom) throws StorageException {
+        repeatedBytes += part.restate();
+        trims.add(new GroupTrim(part.number(), part.trimmedUpTo(part.number()), begunPosition, copiedFrom));
+    }
+
+    private void end(long nowNanos) throws StorageException {
+        trims.removeIf(trim -> !journal.has(trim.group()));
+        journal.sync();
+        journal.storage().trimGroups(trims, keepBytes());
+        trims.forEach(trim -> journal.part(trim.group()).trimmed(trim.upTo()));
+        trims.clear();
+        isInProgress = false;
+        endedPosition = journal.position();
+        askedNanos = nowNanos;
+    }
+}

@@ -1,0 +1,82 @@
+package dev.multipaxos.runtime.journal;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.spi.DiskSpace;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+
+/** The free space on the node's disk, as last polled. Owned by the event loop. */
+public final class DiskSpaceMonitor {
+    private static final Logger LOG = NodeLog.of(DiskSpaceMonitor.class);
+
+    private final int node;
+    private final Supplier<DiskSpace> disk;
+    private DiskSpace space = DiskSpace.PLENTY;
+
+    public DiskSpaceMonitor(int node, Supplier<DiskSpace> disk) {
+        this.node = node;
+        this.disk = disk;
+    }
+
+    /**
+     * Polls the free space, and logs once when its level changes.
+     * @return whether the level changed
+     */
+    public boolean hasChanged() {
+        DiskSpace found = disk.get();
+        boolean another = found.level() != space.level();
+        space = found;
+        if (another) {
+            log();
+        }
+        return another;
+    }
+
+    private void log() {
+        switch (space.level()) {
+            case PLENTY ->
+                LOG.info("node {}: the disk has enough free space again, {} bytes", node, space.usableBytes());
+            case LOW ->
+                LOG.warn(
+                        "node {}: the disk is low on space, {} bytes are left{}; free space",
+                        node,
+                        space.usableBytes(),
+                        reason());
+            case FULL ->
+                LOG.warn(
+                        "node {}: the disk is nearly full, {} bytes are left{}: the node accepts no values"
+                                + " and does not lead until space is available; free space",
+                        node,
+                        space.usableBytes(),
+                        reason());
+        }
+    }
+
+    private String reason() {
+        return space.reason().isEmpty() ? "" : " (" + space.reason() + ")";
+    }
+
+    /** {@return the result of the last poll} */
+    public DiskSpace space() {
+        return space;
+    }
+
+    /** {@return whether the node must reject new values} */
+    public boolean isShort() {
+        return space.isFull();
+    }
+
+    /** {@return a human-readable description of the shortage; empty if values can be accepted} */
+    public String problem() {
+        return isShort()
+                ? "the disk of node " + node + " is nearly full, " + space.usableBytes() + " bytes are left" + reason()
+                : "";
+    }
+
+    /** {@return the exception for a command that is rejected because the disk is full} */
+    public PaxosException refusal() {
+        return new PaxosException.DiskFull(
+                problem() + ". The command was rejected: propose it at another member, or free space on this one");
+    }
+}

@@ -1,0 +1,147 @@
+package dev.multipaxos.runtime.journal;
+
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
+import dev.multipaxos.wire.stored.Contacts;
+import dev.multipaxos.wire.stored.LeaseLimit;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RuntimeRecord;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Journal state that belongs to no slot, and must therefore be appended again before the segments that contain it are
+ * deleted. It consists of the promise, the recorded end of the chosen prefix, the last installed snapshot, the pinned
+ * peer storages, whether this storage is confirmed, and the maximum duration of granted leases. Owned by the thread
+ * that reads or writes the journal.
+ */
+public final class JournalMetadata {
+
+    private Ballot promised = Ballot.ZERO;
+    private long chosenUpTo;
+    private long installed;
+    // The pinned peers of every cluster that this storage was bootstrapped into.
+    private final Map<Peer, PeerStorageRecord> pinned = new TreeMap<>();
+    private @Nullable BootstrapConfirmedRecord bootstrapConfirmedRecord;
+    private long leaseNanosMax;
+    private @Nullable Contacts contacts;
+
+    /**
+     * A member of a cluster. The cluster is 0 for records that do not name one, which were written before the storage
+     * was bootstrapped again.
+     */
+    private record Peer(long cluster, int node) implements Comparable<Peer> {
+        @Override
+        public int compareTo(Peer other) {
+            return cluster == other.cluster ? Integer.compare(node, other.node) : Long.compare(cluster, other.cluster);
+        }
+    }
+
+    /** Updates the state from a protocol record in the journal. */
+    public void note(Record record) {
+        if (record instanceof Record.Promised promise) {
+            promised = promised.max(promise.ballot());
+        } else if (record instanceof Record.Accepted vote) {
+            promised = promised.max(vote.ballot()); // a vote implies a promise, and may be truncated with its slot
+        } else if (record instanceof Record.ChosenUpTo prefix) {
+            chosenUpTo = Math.max(chosenUpTo, prefix.slot());
+        } else if (record instanceof Record.Installed snapshot) {
+            installed = Math.max(installed, snapshot.slot());
+        }
+    }
+
+    /** Updates the state from a runtime record in the journal. */
+    public void note(RuntimeRecord record) {
+        if (record instanceof PeerStorageRecord peer) {
+            PeerStorageRecord unnamed = pinned.get(new Peer(0, peer.node()));
+            PeerStorageRecord latest =
+                    peer.carrying(null).atLeast(unnamed).atLeast(pinned.get(new Peer(peer.cluster(), peer.node())));
+            if (unnamed != null && unnamed.storageId() == peer.storageId()) {
+                pinned.remove(new Peer(0, peer.node())); // superseded by the record that names the cluster
+            }
+            pinned.put(new Peer(peer.cluster(), peer.node()), latest);
+        } else if (record instanceof BootstrapConfirmedRecord confirmation) {
+            bootstrapConfirmedRecord = confirmation;
+        } else if (record instanceof LeaseLimit limit) {
+            leaseNanosMax = limit.nanos();
+        } else if (record instanceof Contacts known) {
+            contacts = known;
+        }
+    }
+
+    /** {@return the highest ballot promised} */
+    public Ballot promised() {
+        return promised;
+    }
+
+    /** {@return the promise record to append again; null if there is none} */
+    Record.@Nullable Promised promise() {
+        return promised.equals(Ballot.ZERO) ? null : new Record.Promised(promised);
+    }
+
+    /** {@return the chosen-prefix mark to append again; null if there is none} */
+    Record.@Nullable ChosenUpTo mark() {
+        return chosenUpTo == 0 ? null : new Record.ChosenUpTo(chosenUpTo);
+    }
+
+    /**
+     * {@return the record of the last snapshot received from a member, to append again before the mark; null if there
+     * is none}
+     */
+    Record.@Nullable Installed snapshot() {
+        return installed == 0 ? null : new Record.Installed(installed);
+    }
+
+    /** {@return the slot of the last installed snapshot recorded in the journal; 0 if there is none} */
+    public long installed() {
+        return installed;
+    }
+
+    /** {@return whether the journal records all slots up to this one as chosen} */
+    public boolean vouchesFor(long slot) {
+        return slot <= Math.max(chosenUpTo, installed);
+    }
+
+    /** {@return the pinned peer storages, each with its cluster} */
+    public Collection<PeerStorageRecord> pinned() {
+        return pinned.values();
+    }
+
+    /** {@return whether the other initial members have confirmed this storage} */
+    public boolean isConfirmed() {
+        return bootstrapConfirmedRecord != null;
+    }
+
+    /**
+     * {@return the maximum duration of leases that this node granted and that may still be valid; 0 if there are none}
+     */
+    public long leaseNanosMax() {
+        return leaseNanosMax;
+    }
+
+    /** {@return the last recorded member addresses; empty while the members are the initial members} */
+    public List<Contact> contacts() {
+        return contacts == null ? List.of() : contacts.contacts();
+    }
+
+    /** {@return the runtime records to append again} */
+    List<RuntimeRecord> notes() {
+        List<RuntimeRecord> notes = new ArrayList<>(pinned.values());
+        if (bootstrapConfirmedRecord != null) {
+            notes.add(bootstrapConfirmedRecord);
+        }
+        if (leaseNanosMax > 0) {
+            notes.add(new LeaseLimit(leaseNanosMax));
+        }
+        if (contacts != null) {
+            notes.add(contacts);
+        }
+        return notes;
+    }
+}

@@ -1,0 +1,140 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.calls.ClientService;
+import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.environment.Hosting;
+import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.journal.DiskSpaceMonitor;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.spi.DiskSpace;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Admission control: decides whether this node accepts more values, based on free disk space and on the backlogs of the
+ * journal and the state machine. Owned by the event loop.
+ */
+public final class AdmissionControl {
+
+    /** The collaborators of this class. */
+    public record Parts(
+            Replica replica,
+            Driver driver,
+            JournalJob storage,
+            Applier apply,
+            Batcher batcher,
+            PendingProposals proposals,
+            ClientService clients,
+            Snapshots snapshots,
+            NodeListener listener,
+            Hosting.@Nullable Context context,
+            PeerDiskStatus.Parts disks) {}
+
+    /**
+     * The number of election timeouts after which a write counts as hung. A leader can continue without its own disk
+     * while the other members choose values, but its memory is limited.
+     */
+    private static final int HANG_ELECTIONS = 8;
+
+    private final Parts parts;
+    private final Leadership leadership;
+    private final DiskSpaceMonitor room;
+    private final PeerDiskStatus disks;
+    private final Hosting.@Nullable Context context;
+    private final int self;
+    private final long backlogBytesMax;
+    private final boolean isWitness;
+    private final long hangNanos;
+    private boolean mayLead = true;
+    private boolean leaving; // a leadership transfer was requested
+
+    public AdmissionControl(NodeSettings<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
+        this.parts = parts;
+        this.leadership = leadership;
+        this.room = new DiskSpaceMonitor(settings.node(), parts.storage().writer()::space);
+        this.disks = new PeerDiskStatus(
+                settings.node(),
+                parts.disks(),
+                clock,
+                settings.timing().electionTimeout().toNanos());
+        this.context = parts.context();
+        this.self = settings.node();
+        this.isWitness = parts.apply().isWitness();
+        this.hangNanos = HANG_ELECTIONS * settings.timing().electionTimeout().toNanos();
+        this.backlogBytesMax = settings.limits().inFlightBytes() * 2;
+    }
+
+    /** {@return whether a backlog or a lack of disk space forbids this node to accept more values, local or remote} */
+    public boolean isBehind() {
+        return room.isShort()
+                || parts.storage().backlogBytes() > backlogBytesMax
+                || parts.apply().backlogBytes() > backlogBytesMax
+                || (context != null && context.isBehind(parts.apply().backlogBytes()));
+    }
+
+    /** {@return whether the disk is too full for more commands} */
+    public boolean isDiskFull() {
+        return room.isShort();
+    }
+
+    /** {@return the exception for a command that is rejected because the disk is full} */
+    public PaxosException refusal() {
+        return room.refusal();
+    }
+
+    /** {@return the disk status reports of all nodes} */
+    public PeerDiskStatus disks() {
+        return disks;
+    }
+
+    boolean mayLead() {
+        return mayLead;
+    }
+
+    /**
+     * Checks the disk and decides whether this node may lead. A witness never leads. A node with a nearly full disk
+     * leads only if no other node can, and rejects its unsent commands: other nodes could execute them, but this node
+     * would learn the results only after space is freed. A leader with a hung disk transfers leadership if another
+     * member can take over. If all disks are slow, the leader stays for as long as it can accept values.
+     */
+    public void notice() {
+        boolean hasChanged = room.hasChanged();
+        boolean mustLead = parts.replica().register().mustLead(self);
+        boolean isHanging = (context == null ? parts.storage().writingNanos() : context.writingNanos()) >= hangNanos;
+        boolean may = !isWitness && (mustLead || !(room.isShort() || (isHanging && isBehind())));
+        handOver(!may || (isHanging && !mustLead));
+        if (may != mayLead && !(leaving && parts.replica().isHandingOver())) {
+            mayLead = may;
+            parts.driver().handle(new Input.MayLead(may));
+            leadership.notice();
+        }
+        if (!hasChanged) {
+            return;
+        }
+        disks.changed(room.problem());
+        parts.clients().onDiskSpaceChanged(room.problem());
+        if (room.isShort()) {
+            parts.proposals().refuse(room::refusal);
+            parts.batcher().shed();
+        }
+        parts.snapshots().onDiskSpace(room.space().level() != DiskSpace.Level.PLENTY);
+        parts.listener().diskSpaceChanged(room.space());
+    }
+
+    /** A leader that should step down first tries one transfer, which spares the cluster an election timeout. */
+    private void handOver(boolean shallLeave) {
+        if (shallLeave && !leaving && leadership.isLeading()) {
+            leaving = true;
+            leadership.leadershipTransfers().leave(disks.nodes());
+        }
+        leaving &= shallLeave;
+    }
+}

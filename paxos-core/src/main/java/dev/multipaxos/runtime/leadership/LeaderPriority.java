@@ -1,0 +1,83 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.wire.Contact;
+
+/**
+ * Requests a leadership transfer to this node if its priority is higher than the leader's and it has been able to lead
+ * for some time. The node makes the request itself because only it knows whether it can lead. Owned by the event loop.
+ */
+public final class LeaderPriority {
+
+    /** The collaborators of this class. */
+    public record Parts(Replica replica, AddressBook addresses) {}
+
+    /** The node must have been able to lead for this many election timeouts before it asks. */
+    private static final int ELECTIONS = 8;
+
+    /** The wait doubles after each unsuccessful request, up to this multiple of the first. */
+    private static final int FACTOR_MAX = 16;
+
+    private final int self;
+    private final int priority;
+    private final int lagMax;
+    private final long initialDelayNanos;
+    private final Parts parts;
+    private final Replica replica;
+    private final Leadership leadership;
+    private final AdmissionControl admissionControl;
+    private long sinceNanos;
+    private int leader; // the leader to which the requests were sent
+    private int requestCount; // the number of consecutive requests to that leader
+
+    public LeaderPriority(
+            NodeSettings<?, ?> settings,
+            Parts parts,
+            Leadership leadership,
+            AdmissionControl admissionControl,
+            long nowNanos) {
+        this.self = settings.node();
+        this.priority = settings.priority();
+        this.lagMax = settings.limits().alpha() / 2;
+        this.initialDelayNanos = ELECTIONS * settings.timing().electionTimeout().toNanos();
+        this.parts = parts;
+        this.replica = parts.replica();
+        this.leadership = leadership;
+        this.admissionControl = admissionControl;
+        this.sinceNanos = nowNanos;
+    }
+
+    /** Sends a request if one is due. */
+    public void sweep(long nowNanos) {
+        int present = leadership.leader();
+        if (present != leader) {
+            leader = present;
+            requestCount = 0;
+            sinceNanos = nowNanos;
+        } else if (!isWanted() || !canLead()) {
+            sinceNanos = nowNanos;
+        } else if (nowNanos - sinceNanos
+                        >= Backoff.delay(initialDelayNanos, FACTOR_MAX * initialDelayNanos, requestCount)
+                && leadership.leadershipTransfers().askFor(present)) {
+            sinceNanos = nowNanos;
+            requestCount++;
+        }
+    }
+
+    private boolean isWanted() {
+        return leader != 0
+                && leader != self
+                && parts.addresses().kind(leader) != Contact.Kind.UNKNOWN
+                && priority > parts.addresses().priority(leader);
+    }
+
+    private boolean canLead() {
+        return admissionControl.mayLead()
+                && replica.register().members().contains(self)
+                && !replica.isRebuilding()
+                && replica.knownUpTo() - replica.chosenUpTo() <= lagMax;
+    }
+}

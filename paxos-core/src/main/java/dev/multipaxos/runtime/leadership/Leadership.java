@@ -1,0 +1,172 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.NodeStatus.Role;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.calls.ClientService;
+import dev.multipaxos.runtime.calls.ForwardedProposals;
+import dev.multipaxos.runtime.calls.Forwarder;
+import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.calls.PendingReads;
+import dev.multipaxos.runtime.calls.ProposeCall;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
+import dev.multipaxos.wire.Command;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Tracks the leader that this node knows of, routes local commands to it, and notifies pending operations when the
+ * leader changes. Owned by the event loop.
+ */
+public final class Leadership implements PendingProposals.Target {
+
+    /** The collaborators of this class. */
+    public record Parts(
+            Replica replica,
+            Batcher batcher,
+            Forwarder forwarder,
+            PendingProposals proposals,
+            PendingReads reads,
+            ClientService clients,
+            FeatureLevelUpgrade featureLevelUpgrade,
+            NodeListener listener,
+            Meters meters,
+            LeadershipTransfers.Parts transfers) {}
+
+    private static final Logger LOG = NodeLog.of(Leadership.class);
+
+    /** A duration that exceeds every retry interval. */
+    private static final long LONG_NANOS = Long.MAX_VALUE / 2;
+
+    /** The protocol state that is published to other threads. */
+    public record View(
+            Role role, int leader, Ballot promised, long chosenUpTo, long knownUpTo, long clearedUpTo, long logBytes) {
+        static View of(Replica replica) {
+            Role role = switch (replica.role()) {
+                case FOLLOWER -> Role.FOLLOWER;
+                case CANDIDATE -> Role.CANDIDATE;
+                case LEADER -> Role.LEADER;
+            };
+            return new View(
+                    role,
+                    replica.leader(),
+                    replica.promised(),
+                    replica.chosenUpTo(),
+                    replica.knownUpTo(),
+                    replica.clearedUpTo(),
+                    replica.logBytes());
+        }
+    }
+
+    private final int self;
+    private final Parts parts;
+    private final Replica replica;
+    private final TurnClock clock;
+    private final ForwardedProposals forwardedProposals = new ForwardedProposals();
+    private int leader; // 0 if no leader is known
+    private boolean leading;
+    private Ballot ballot = Ballot.ZERO; // the leader's ballot
+    private volatile View view;
+    private final LeadershipTransfers leadershipTransfers;
+
+    public Leadership(int self, Parts parts, TurnClock clock) {
+        this.self = self;
+        this.parts = parts;
+        this.replica = parts.replica();
+        this.clock = clock;
+        this.view = View.of(replica);
+        this.leadershipTransfers = new LeadershipTransfers(self, parts.transfers(), this);
+    }
+
+    public LeadershipTransfers leadershipTransfers() {
+        return leadershipTransfers;
+    }
+
+    /** Checks the current leader, and returns whether the leader or its ballot has changed. */
+    public boolean notice() {
+        boolean leads = replica.isLeader();
+        int known = leads ? self : replica.leader();
+        Ballot current = leads ? replica.ballot() : replica.promised();
+        if (known == leader && leads == leading && current.equals(ballot)) {
+            return false;
+        }
+        boolean another = known != leader;
+        leader = known;
+        leading = leads;
+        ballot = current;
+        publish();
+        parts.batcher().clear();
+        forwardedProposals.clear();
+        parts.proposals().leaderChanged();
+        parts.reads().leaderChanged();
+        parts.featureLevelUpgrade().leaderChanged();
+        if (another) {
+            announceLeaderChange();
+        }
+        return true;
+    }
+
+    private void announceLeaderChange() {
+        if (leader != 0) {
+            LOG.info(
+                    "node {}: node {} leads{}, chosen up to slot {}",
+                    self,
+                    leader,
+                    // otherwise the ballot is an earlier leader's
+                    ballot.node() == leader ? " at ballot " + ballot : "",
+                    replica.chosenUpTo());
+        }
+        parts.clients().leaderChanged(leading, leader);
+        parts.listener().leaderChanged(leader);
+        parts.meters().leaderChanged(leader, ballot.round());
+    }
+
+    /** Publishes the current protocol state to other threads. */
+    public void publish() {
+        view = View.of(replica);
+    }
+
+    /** {@return the last published protocol state} Any thread may call this. */
+    public View view() {
+        return view;
+    }
+
+    /** {@return the id of the leader; 0 if none is known} */
+    public int leader() {
+        return leader;
+    }
+
+    /** {@return whether this node leads} */
+    public boolean isLeading() {
+        return leading;
+    }
+
+    /** Resends the forwarded commands that the leader has not handled in time. */
+    public void retry() {
+        if (!leading) {
+            forwardedProposals.forgetEnded();
+            parts.proposals().retry(clock.nowNanos());
+        }
+    }
+
+    @Override
+    public boolean exists() {
+        return leader != 0;
+    }
+
+    @Override
+    public void send(Command command, @Nullable ProposeCall<?> call) {
+        if (leading) {
+            parts.batcher().add(command, call);
+        } else if (call == null || forwardedProposals.add(call)) {
+            parts.forwarder().add(command, call, leader, clock.nowNanos());
+        } else { // treat the command as dropped long ago, so that the next sweep resends it
+            call.notForwarded(clock.nowNanos() - LONG_NANOS);
+        }
+    }
+}

@@ -1,0 +1,210 @@
+package dev.multipaxos.runtime.leadership;
+
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Call;
+import dev.multipaxos.runtime.calls.TransferLeadershipCall;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.ControlMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles leadership transfer requests from the local application and, on the leader, from other members. Owned by the
+ * event loop.
+ */
+public final class LeadershipTransfers {
+
+    /** The collaborators of this class. */
+    public record Parts(
+            Replica replica,
+            Driver driver,
+            Outbox outbox,
+            Handshake handshake,
+            AddressBook addresses,
+            Supplier<Set<Integer>> connected) {}
+
+    /** A request from the local application. */
+    private static final class LocalTransferRequest {
+        private final TransferLeadershipCall call;
+        private int from; // the leader when the request was first checked; 0 until a leader is known
+        private boolean asked;
+
+        LocalTransferRequest(TransferLeadershipCall call) {
+            this.call = call;
+        }
+    }
+
+    /** A member that requested a transfer. It is notified only of failure; on success it sees the new leader. */
+    private record TransferRequester(int node, int to) {}
+
+    private final int self;
+    private final Parts parts;
+    private final Replica replica;
+    private final Leadership leadership;
+    private final List<LocalTransferRequest> localRequests = new ArrayList<>();
+    private final List<TransferRequester> requesters = new ArrayList<>();
+
+    LeadershipTransfers(int self, Parts parts, Leadership leadership) {
+        this.self = self;
+        this.parts = parts;
+        this.replica = parts.replica();
+        this.leadership = leadership;
+    }
+
+    public void add(TransferLeadershipCall call) {
+        localRequests.add(new LocalTransferRequest(call));
+    }
+
+    /** Handles another member's request. A non-leader ignores it, since the requester will learn of the leader. */
+    public void onHandOver(int from, ControlMessage.HandOver wanted) {
+        if (replica.isLeader()) {
+            String problem = begin(wanted.to());
+            if (problem == null) {
+                requesters.add(new TransferRequester(from, wanted.to()));
+            } else {
+                parts.outbox().send(from, new ControlMessage.HandOverRefused(wanted.to(), problem));
+            }
+        }
+    }
+
+    /** Asks the leader to transfer leadership to this node, and returns whether the request was sent. */
+    boolean askFor(int leader) {
+        return canTakeOver(leader) && parts.outbox().send(leader, new ControlMessage.HandOver(self));
+    }
+
+    /** Transfers this node's leadership to the most up-to-date member that can take over, if any. */
+    void leave(List<Integer> full) {
+        List<Integer> cannot = new ArrayList<>(unable());
+        cannot.addAll(full);
+        parts.driver().handle(new Input.HandOver(0, cannot));
+    }
+
+    /** Handles the leader's refusal of a transfer. */
+    public void onRefused(int from, ControlMessage.HandOverRefused refused) {
+        for (LocalTransferRequest localTransferRequest : localRequests) {
+            if (localTransferRequest.asked
+                    && localTransferRequest.from == from
+                    && localTransferRequest.call.to() == refused.to()) {
+                localTransferRequest.call.refuse(refused.why());
+            }
+        }
+    }
+
+    /** Checks the progress of all requests. Called once per turn, before the lease is published. */
+    public void notice() {
+        if (!requesters.isEmpty() && !replica.isHandingOver()) {
+            for (TransferRequester transferRequester : requesters) {
+                if (replica.isLeader()) {
+                    parts.outbox()
+                            .send(
+                                    transferRequester.node(),
+                                    new ControlMessage.HandOverRefused(
+                                            transferRequester.to(), failureReason(transferRequester.to())));
+                }
+            }
+            requesters.clear();
+        }
+        if (!localRequests.isEmpty()) {
+            localRequests.forEach(this::advance);
+            localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isOver());
+        }
+    }
+
+    private void advance(LocalTransferRequest localTransferRequest) {
+        int leader = leadership.leader();
+        if (leader == 0 || localTransferRequest.call.isOver()) {
+            return;
+        }
+        localTransferRequest.from = localTransferRequest.from == 0 ? leader : localTransferRequest.from;
+        if (leader != localTransferRequest.from || leader == localTransferRequest.call.to()) {
+            localTransferRequest.call.succeed(leader);
+        } else if (!localTransferRequest.asked) {
+            localTransferRequest.asked = true;
+            String problem =
+                    leadership.isLeading() ? begin(localTransferRequest.call.to()) : ask(leader, localTransferRequest);
+            if (problem != null) {
+                localTransferRequest.call.refuse(problem);
+            }
+        } else if (leadership.isLeading() && !replica.isHandingOver()) {
+            localTransferRequest.call.refuse(failureReason(localTransferRequest.call.to()));
+        }
+    }
+
+    /** {@return why the transfer failed} The target may have seemed reachable when the transfer began. */
+    private String failureReason(int to) {
+        List<Integer> unable = unable();
+        return unable.contains(to)
+                ? cannot(unable)
+                : "node " + self + " remains the leader: a pending value was not chosen in time, or the other members"
+                        + " did not respond or are too far behind";
+    }
+
+    private static String cannot(List<Integer> unable) {
+        return "nodes " + unable
+                + " cannot take over: they cannot be reached, are witnesses, or run an earlier version of the"
+                + " library without leadership transfer";
+    }
+
+    /** {@return the other members that cannot take over} */
+    private List<Integer> unable() {
+        return replica.register().members().nodes().stream()
+                .filter(node -> node != self && !canTakeOver(node))
+                .toList();
+    }
+
+    /** Starts a transfer on this leader. Returns null on success, otherwise the reason why it cannot start. */
+    private @Nullable String begin(int to) {
+        if (to != 0 && !replica.register().members().contains(to)) {
+            return "node " + to + " is not a member";
+        }
+        List<Integer> unable = unable();
+        parts.driver().handle(new Input.HandOver(to, unable));
+        if (replica.isHandingOver()) {
+            return null;
+        }
+        return unable.isEmpty() ? "there is no other member" : cannot(unable);
+    }
+
+    private @Nullable String ask(int leader, LocalTransferRequest localTransferRequest) {
+        if (!canTakeOver(leader)) {
+            return "the leader, node " + leader + ", cannot be reached or runs an earlier version of the library";
+        }
+        // If the request cannot be sent, it is retried in the next turn.
+        localTransferRequest.asked =
+                parts.outbox().send(leader, new ControlMessage.HandOver(localTransferRequest.call.to()));
+        return null;
+    }
+
+    private boolean canTakeOver(int node) {
+        return parts.connected().get().contains(node)
+                && parts.addresses().kind(node) != Contact.Kind.WITNESS
+                && parts.handshake().levels(node).covers(FeatureLevels.MEMBERS);
+    }
+
+    public void sweep(long nowNanos) {
+        for (LocalTransferRequest localTransferRequest : localRequests) {
+            if (localTransferRequest.call.deadlineNanos() - nowNanos <= 0) {
+                localTransferRequest.call.expire();
+            }
+        }
+        localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isOver());
+    }
+
+    public void failAll(StopReason stopReason) {
+        for (LocalTransferRequest localTransferRequest : localRequests) {
+            Call<?> call = localTransferRequest.call;
+            call.fail(stopReason.exception(false));
+        }
+        localRequests.clear();
+    }
+}

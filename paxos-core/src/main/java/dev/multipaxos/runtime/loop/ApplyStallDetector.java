@@ -1,0 +1,28 @@
+package dev.multipaxos.runtime.loop;
+
+import java.time.Duration;
+
+/**
+ * Measures how long the state machine has completed no command while commands are waiting. Owned by the event loop,
+ * which polls it periodically.
+ */
+public final class ApplyStallDetector {
+
+    private long executed;
+    private volatile long sinceNanos; // 0 if the state machine is idle or making progress
+
+    public void update(long executedUpTo, long chosenUpTo, long nowNanos) {
+        if (executedUpTo != executed || executedUpTo >= chosenUpTo) {
+            executed = executedUpTo;
+            sinceNanos = 0;
+        } else if (sinceNanos == 0) {
+            sinceNanos = nowNanos | 1;
+        }
+    }
+
+    /** {@return the duration of the stall, or zero if there is none} Any thread may call this. */
+    public Duration stallDuration(long nowNanos) {
+        long since = sinceNanos;
+        return since == 0 ? Duration.ZERO : Duration.ofNanos(Math.max(0, nowNanos - since));
+    }
+}

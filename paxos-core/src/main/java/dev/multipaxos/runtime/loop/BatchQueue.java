@@ -1,0 +1,125 @@
+package dev.multipaxos.runtime.loop;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * A batching queue from the event loop to another thread. The loop adds items with {@link #add} during a turn and
+ * publishes them with one {@link #push}. The consumer takes all items in one batch.
+ * @param <T> the item type
+ */
+public final class BatchQueue<T> {
+
+    private final List<T> unpublished = new ArrayList<>(); // owned by the loop
+    private boolean isUrgent; // owned by the loop
+    private final List<T> queue = new ArrayList<>(); // guarded by this
+    private boolean finished; // guarded by this
+    private boolean woken; // guarded by this
+
+    /** Adds an item for the next push. Loop only. */
+    public void add(T item) {
+        unpublished.add(item);
+        isUrgent = true;
+    }
+
+    /**
+     * Adds an item that does not trigger a push. It is published with the next urgent item, or after {@link #markUrgent}.
+     * Loop only.
+     */
+    public void addLazily(T item) {
+        unpublished.add(item);
+    }
+
+    /** Makes the next push publish the items added by {@link #addLazily}. Loop only. */
+    public void markUrgent() {
+        isUrgent = true;
+    }
+
+    /** Publishes the added items if any is urgent. Loop only. */
+    public void push() {
+        boolean isDue = isUrgent && !unpublished.isEmpty();
+        isUrgent = false;
+        if (!isDue) {
+            return;
+        }
+        synchronized (this) {
+            move(unpublished, queue);
+            notifyAll();
+        }
+    }
+
+    /** {@return whether there are no unpublished items} Loop only. */
+    public boolean hasNoUnpublished() {
+        return unpublished.isEmpty();
+    }
+
+    /** Removes the unpublished items. Loop only. */
+    public void takeUnpublished(Collection<? super T> into) {
+        move(unpublished, into);
+    }
+
+    /**
+     * Waits for items, then takes all of them.
+     * @param into an empty collection that receives the items; stays empty if none arrived
+     * @param waitMillis the timeout; 0 waits indefinitely
+     * @return false if no more items will arrive
+     */
+    public synchronized boolean take(Collection<? super T> into, long waitMillis) {
+        boolean more = await(waitMillis);
+        move(queue, into);
+        return more;
+    }
+
+    /**
+     * Waits for items without taking them.
+     * @param waitMillis the timeout; 0 waits indefinitely
+     * @return false if the queue is empty and no more items will arrive
+     */
+    public synchronized boolean await(long waitMillis) {
+        long deadline = System.nanoTime() + waitMillis * 1_000_000;
+        while (queue.isEmpty() && !finished && !woken) {
+            long left = waitMillis == 0 ? 0 : (deadline - System.nanoTime() + 999_999) / 1_000_000;
+            if (left < 0 || (left == 0 && waitMillis > 0)) {
+                break;
+            }
+            try {
+                wait(left);
+            } catch (InterruptedException e) {
+                // These threads are never stopped by interruption. Application code may have left the flag set.
+            }
+        }
+        woken = false;
+        return !queue.isEmpty() || !finished;
+    }
+
+    /** Wakes the consumer from its current wait, or else its next one, without publishing an item. Any thread. */
+    public synchronized void wakeUp() {
+        woken = true;
+        notifyAll();
+    }
+
+    /** Takes all published items without waiting. */
+    public synchronized void poll(Collection<? super T> into) {
+        move(queue, into);
+    }
+
+    /** Moves the items one by one, because {@code addAll} would copy them to an array first. */
+    private static <T> void move(List<T> from, Collection<? super T> to) {
+        for (int i = 0; i < from.size(); i++) {
+            to.add(from.get(i));
+        }
+        from.clear();
+    }
+
+    /** {@return whether all published items were taken} */
+    public synchronized boolean isEmpty() {
+        return queue.isEmpty();
+    }
+
+    /** Stops all waiting. Items that were already published can still be taken. */
+    public synchronized void finish() {
+        finished = true;
+        notifyAll();
+    }
+}

@@ -1,0 +1,281 @@
+package dev.multipaxos.runtime.loop;
+
+import dev.multipaxos.Timing;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+
+/**
+ * The clock with which a leader timestamps batches ({@code docs/guide/clocks.md}). Log time never goes back, and
+ * advancing it expires idle sessions. This clock therefore advances with the monotonic clock, and converges on the wall
+ * clock. If the wall clock is slightly ahead, it is followed immediately. If it is far ahead, this clock catches up in
+ * steps, and all sessions are renewed before each step. If it is behind, this clock runs more slowly. Owned by the
+ * event loop.
+ */
+public final class LogClock {
+    private static final Logger LOG = NodeLog.of(LogClock.class);
+
+    /** A wall clock that is ahead by at most this much is followed immediately. */
+    public static final long NEAR_MILLIS = 5_000;
+    /** A wall clock that is further ahead is ignored, so that one wrong clock cannot permanently move log time. */
+    static final long FAR_MILLIS = Duration.ofDays(7).toMillis();
+    /**
+     * How far log time may advance beyond the time at which a renewal listed the sessions. Their clients then have at
+     * least as much time left.
+     */
+    private static final long REACH_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2 - NEAR_MILLIS;
+    /** The start of 2020, which predates this library. A clock that shows an earlier time has not been set. */
+    private static final long UNSET_MILLIS = 1_577_836_800_000L;
+
+    /**
+     * The minimum interval between the starts of two renewals. At this pace, catching up an hour takes less than a
+     * minute.
+     */
+    private static final long PACE_MILLIS = 200;
+
+    /**
+     * The interval between corrections of this clock. A correction adds at most 1% of the interval, or subtracts at
+     * most 10%.
+     */
+    private static final long CORRECT_MILLIS = 100;
+
+    /**
+     * The interval for retrying a due timer. The batch that should have fired it may never be chosen, or the state
+     * machine may have left the timer unchanged.
+     */
+    private static final long TIMER_AGAIN_MILLIS = 1_000;
+
+    private static final long NEVER = Long.MIN_VALUE;
+
+    /** The position of the wall clock relative to log time. */
+    private enum ClockSkew {
+        NEAR,
+        AHEAD,
+        FAR_AHEAD,
+        BEHIND
+    }
+
+    private final LongSupplier wallMillis;
+    private final LongSupplier monotonicMillis;
+    private final LongSupplier logMillis;
+    private final LongSupplier timerMillis;
+    private final SessionRefresh sessionRefresh;
+
+    private long readAt; // the monotonic time of the last reading
+    private long wall; // the wall clock at the last reading
+    private long time; // the time at the last reading, derived from the log and the monotonic clock
+    private boolean unset; // the wall clock was certainly wrong at startup, and has not been set since
+    private long uncorrected; // milliseconds that have passed since the last correction
+    private long stamped; // the last stamp
+    private long stampedAt; // the monotonic time of the last stamp
+    private long lastLeaderMillis; // the last log time that came from another leader
+    private long aheadSince = NEVER; // the monotonic time since which other leaders' stamps are far behind this clock
+    private long aheadSinceLogMillis; // the log time at that moment
+    private long renewed = NEVER; // the monotonic time at which the last renewal began
+    private ClockSkew skew = ClockSkew.NEAR;
+    private boolean isReadRarely;
+    private long pauses;
+
+    /**
+     * Creates a clock that starts at the wall-clock time, because only the wall clock shows how long the log has had no
+     * leader.
+     * @param wallMillis milliseconds since 1970
+     * @param monotonicMillis milliseconds since an arbitrary origin
+     * @param logMillis the log time, as far as this node has executed the log
+     * @param timerMillis the log time of the state machine's next timer; {@link Long#MAX_VALUE} if it has none
+     * @param askSessions requests the open sessions, which are then passed to {@link #onOpenSessions}
+     */
+    public LogClock(
+            LongSupplier wallMillis,
+            LongSupplier monotonicMillis,
+            LongSupplier logMillis,
+            LongSupplier timerMillis,
+            Runnable askSessions) {
+        this.wallMillis = wallMillis;
+        this.monotonicMillis = monotonicMillis;
+        this.logMillis = logMillis;
+        this.timerMillis = timerMillis;
+        this.sessionRefresh = new SessionRefresh(logMillis, askSessions);
+        this.readAt = monotonicMillis.getAsLong();
+        this.wall = wallMillis.getAsLong();
+        this.time = wall;
+        this.lastLeaderMillis = logMillis.getAsLong();
+        this.unset = wall < Math.max(lastLeaderMillis, UNSET_MILLIS);
+    }
+
+    /**
+     * Allows hours to pass between two readings. The supplied monotonic clock must itself exclude the periods in which
+     * the process was suspended.
+     */
+    public void readRarely() {
+        isReadRarely = true;
+    }
+
+    /**
+     * {@return the milliseconds until a leader must propose a batch for a timer or renewal; {@link Long#MAX_VALUE} if
+     * never}
+     */
+    public long dueInMillis() {
+        if (skew == ClockSkew.AHEAD || sessionRefresh.hasCommands()) {
+            return 0;
+        }
+        long timer = timerMillis.getAsLong();
+        if (timer == Long.MAX_VALUE) {
+            return timer;
+        }
+        return Math.max(0, timer > stamped ? timer - now() : stampedAt + TIMER_AGAIN_MILLIS - readAt);
+    }
+
+    /** Receives the requested ids of the open sessions. */
+    public void onOpenSessions(List<Long> ids) {
+        sessionRefresh.onOpenSessions(ids);
+    }
+
+    /** {@return the session renewal that must be proposed before log time may advance faster than real time} */
+    public SessionRefresh sessionRefresh() {
+        return sessionRefresh;
+    }
+
+    /**
+     * Reads the clocks. Call it frequently in every role, and then call {@link #lead} or {@link #follow} to evaluate
+     * the reading.
+     */
+    public void readClocks() {
+        long now = monotonicMillis.getAsLong();
+        // Cap the elapsed time: a node that was paused for longer has received no client messages during the pause.
+        long elapsed = now - readAt;
+        long passed = isReadRarely ? elapsed : Math.min(elapsed, NEAR_MILLIS);
+        readAt = now;
+        long wallBefore = wall;
+        wall = wallMillis.getAsLong();
+        if (passed < elapsed || wall - wallBefore - passed > NEAR_MILLIS) {
+            pauses++;
+        }
+        time += passed;
+        uncorrected += passed;
+        if (uncorrected >= CORRECT_MILLIS) {
+            time = Math.max(time - uncorrected / 10, Math.min(wall, time + uncorrected / 100));
+            uncorrected = 0;
+        }
+    }
+
+    /**
+     * Updates this clock while another member leads. If the leader's stamps stay far behind, this clock adopts them.
+     */
+    public void follow() {
+        long log = logMillis.getAsLong();
+        if (log == lastLeaderMillis) {
+            return;
+        }
+        lastLeaderMillis = log;
+        if (log > time - NEAR_MILLIS) {
+            time = Math.max(time, log);
+            aheadSince = NEVER;
+        } else if (aheadSince == NEVER || isCatchingUp(log)) { // this may be an old slot that was learned late
+            aheadSince = readAt;
+            aheadSinceLogMillis = log;
+        } else if (readAt - aheadSince > NEAR_MILLIS) {
+            time = log;
+        }
+    }
+
+    /**
+     * Returns whether the stamps are old ones that this node is catching up on. New stamps advance at the rate of this
+     * clock, and old ones do not. This matters in a quiescent group, where no new stamp may follow to correct this
+     * clock.
+     */
+    private boolean isCatchingUp(long log) {
+        return isReadRarely && Math.abs((log - aheadSinceLogMillis) - (readAt - aheadSince)) > NEAR_MILLIS / 2;
+    }
+
+    /** Updates this clock while this node leads, given the end of the chosen prefix. */
+    public void lead(long chosenUpTo) {
+        long log = Math.max(stamped, logMillis.getAsLong());
+        time = Math.max(time, wall < log ? log : log - NEAR_MILLIS);
+        long used = sessionRefresh.finish(chosenUpTo);
+        if (used != SessionRefresh.NONE) {
+            time = Math.max(time, Math.min(wall, used + REACH_MILLIS));
+        }
+        notice(skew(wall - time));
+        unset &= skew != ClockSkew.NEAR || wall < UNSET_MILLIS;
+        if (skew == ClockSkew.AHEAD && (renewed == NEVER || readAt - renewed >= PACE_MILLIS)) {
+            renewed = readAt;
+            sessionRefresh.begin(time - NEAR_MILLIS);
+        }
+    }
+
+    /** {@return the stamp for a batch that is closed now} */
+    public long stamp() {
+        stamped = now();
+        stampedAt = readAt;
+        return stamped;
+    }
+
+    /** {@return how often the clocks have shown that the process was paused or the machine was suspended} */
+    long pauses() {
+        return pauses;
+    }
+
+    /** {@return the stamp that a batch would get now} */
+    long now() {
+        return Math.max(time, Math.min(wall, time + NEAR_MILLIS));
+    }
+
+    /** {@return whether a timer is due and no batch is in flight to fire it} */
+    public boolean isTimerDue() {
+        long timer = timerMillis.getAsLong();
+        return timer <= now() && (timer > stamped || readAt - stampedAt >= TIMER_AGAIN_MILLIS);
+    }
+
+    /**
+     * {@return the stamp for a batch that renews all sessions} When the wall clock is set for the first time, this
+     * stamp follows it by any distance. Later stamps follow only after that batch is executed, because it may never be
+     * chosen.
+     */
+    public long stampOfAll() {
+        return unset ? Math.max(time, wall) : stamp();
+    }
+
+    private ClockSkew skew(long aheadMillis) {
+        if (aheadMillis > FAR_MILLIS && !unset) {
+            return ClockSkew.FAR_AHEAD;
+        } else if (aheadMillis > NEAR_MILLIS) {
+            return ClockSkew.AHEAD;
+        }
+        return aheadMillis < -NEAR_MILLIS ? ClockSkew.BEHIND : ClockSkew.NEAR;
+    }
+
+    private void notice(ClockSkew now) {
+        if (now == skew) {
+            return;
+        }
+        skew = now;
+        Instant clock = Instant.ofEpochMilli(wall);
+        Instant log = Instant.ofEpochMilli(time);
+        switch (now) {
+            case NEAR -> LOG.info("this machine's clock, {}, and log time agree again", clock);
+            case AHEAD ->
+                LOG.warn(
+                        "this machine's clock shows {}, but log time is {}: log time is catching up, at an"
+                                + " hour per minute. If the clock is wrong, correct it now or stop this node: log"
+                                + " time never goes back",
+                        clock,
+                        log);
+            case FAR_AHEAD ->
+                LOG.warn(
+                        "this machine's clock shows {}, but log time is {}: that is too far behind to catch"
+                                + " up, so log time continues from there. If the clock is wrong, correct it; if it is"
+                                + " right, stop all members and start them again",
+                        clock,
+                        log);
+            case BEHIND ->
+                LOG.warn(
+                        "this machine's clock shows {}, but log time is already {}: log time continues from"
+                                + " there, 10% slower, until the clock has caught up. If the clock is wrong, correct"
+                                + " it; if it is right, another member's clock is or was ahead: correct that one",
+                        clock, log);
+        }
+    }
+}

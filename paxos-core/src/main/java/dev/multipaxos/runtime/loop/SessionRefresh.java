@@ -1,0 +1,130 @@
+package dev.multipaxos.runtime.loop;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.Commands;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * Refreshes every open session once through the log, so that log time can then advance by less than the session timeout
+ * without expiring any session. A session that is missing from the list was opened after the list was requested, so it
+ * has been used since then. Owned by the event loop.
+ */
+public final class SessionRefresh {
+
+    static final long NONE = Long.MIN_VALUE;
+
+    /**
+     * A batch that only advances the time still needs a command. This id matches no session, because session ids begin
+     * with a slot number.
+     */
+    private static final List<Long> NO_SESSION = List.of(1L);
+
+    private final LongSupplier logMillis;
+    private final Runnable askSessions;
+    private boolean asked; // the list of sessions was requested
+    private boolean dropped; // the pending response is obsolete
+    private long askedMillis; // the log time of the request; NONE if the batch only advances the time
+    private List<Long> left = List.of(); // ids of the sessions still to refresh
+    private boolean all; // whether the remaining ids still include every open session
+    private long lastSlot; // slot of the last refresh batch; 0 until all batches are proposed
+
+    SessionRefresh(LongSupplier logMillis, Runnable askSessions) {
+        this.logMillis = logMillis;
+        this.askSessions = askSessions;
+    }
+
+    /**
+     * Requests the list of sessions, unless a renewal is in progress. Log time may advance relative to its value at the
+     * request, so if that value is stale, a batch that updates it is proposed first.
+     * @param sinceMillis the earliest log time that is not stale
+     */
+    void begin(long sinceMillis) {
+        if (isInProgress()) {
+            return;
+        }
+        long log = logMillis.getAsLong();
+        if (log < sinceMillis) {
+            advanceTime();
+        } else {
+            askedMillis = log;
+            asked = true;
+            dropped = false;
+            askSessions.run();
+        }
+    }
+
+    private boolean isInProgress() {
+        return asked || !left.isEmpty() || lastSlot != 0;
+    }
+
+    /** Requests a batch that only advances log time, unless a renewal is in progress. */
+    public void advanceTime() {
+        if (!isInProgress()) {
+            askedMillis = NONE;
+            left = NO_SESSION;
+        }
+    }
+
+    void onOpenSessions(List<Long> ids) {
+        asked = false;
+        if (!dropped) {
+            all = true;
+            left = ids.isEmpty() ? NO_SESSION : ids;
+        }
+    }
+
+    /** {@return whether there are commands to be proposed} */
+    public boolean hasCommands() {
+        return !left.isEmpty();
+    }
+
+    /**
+     * {@return whether the next batch of this size refreshes every open session} If so, no session expires in that
+     * batch, whatever its timestamp.
+     */
+    public boolean isWhole(int bytesMax) {
+        return all && left.size() <= bytesMax / Commands.OVERHEAD_BYTES;
+    }
+
+    /** Removes and encodes as many refresh commands as fit, and at least one. */
+    public Bytes take(int bytesMax) {
+        int count = Math.min(left.size(), Math.max(1, bytesMax / Commands.OVERHEAD_BYTES));
+        List<Command> commands = new ArrayList<>(count);
+        for (long id : left.subList(0, count)) {
+            commands.add(new Command(Command.Kind.KEEP_ALIVE, id, 0, 0, Bytes.EMPTY));
+        }
+        left = left.subList(count, left.size());
+        all = false;
+        return Commands.encode(commands);
+    }
+
+    /** Records the slot in which the last batch from {@link #take} was proposed. */
+    public void proposed(long slot) {
+        lastSlot = left.isEmpty() ? slot : 0;
+    }
+
+    /**
+     * Ends the renewal once all its batches are chosen. Until then, another leader could replace them with no-ops and
+     * still choose later slots.
+     * @param chosenUpTo the end of the chosen prefix
+     * @return a log time since which every open session has been used; {@link #NONE} if no renewal has ended
+     */
+    long finish(long chosenUpTo) {
+        if (lastSlot == 0 || chosenUpTo < lastSlot) {
+            return NONE;
+        }
+        lastSlot = 0;
+        return askedMillis;
+    }
+
+    /** Abandons the renewal because this node lost or regained leadership. */
+    public void drop() {
+        left = List.of();
+        all = false;
+        lastSlot = 0;
+        dropped = asked;
+    }
+}

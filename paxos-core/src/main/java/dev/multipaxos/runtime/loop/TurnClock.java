@@ -1,0 +1,23 @@
+package dev.multipaxos.runtime.loop;
+
+/** Holds the time of the current turn, which all events of the turn share. Owned by the event loop. */
+public final class TurnClock {
+
+    private final TimeSource time;
+    private long nowNanos;
+
+    public TurnClock(TimeSource time) {
+        this.time = time;
+        begin();
+    }
+
+    /** Reads the clock at the start of a turn. */
+    public void begin() {
+        nowNanos = time.nanoTime();
+    }
+
+    /** {@return when the turn began, on the clock of {@link TimeSource#nanoTime}} */
+    public long nowNanos() {
+        return nowNanos;
+    }
+}

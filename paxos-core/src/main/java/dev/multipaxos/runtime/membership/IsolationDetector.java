@@ -1,0 +1,49 @@
+package dev.multipaxos.runtime.membership;
+
+import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.AddressBook;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Reconnects when this node receives no messages although peers are connected. The node may have been removed while it
+ * was unreachable, and peers report a removal only when the node connects to them. Owned by the event loop.
+ */
+public final class IsolationDetector {
+
+    /** The collaborators of this class. */
+    public record Parts(AddressBook addresses, Supplier<Set<Integer>> connected) {}
+
+    private static final int ELECTIONS = 4;
+
+    private final Parts parts;
+    private final Leadership leadership;
+    private final TurnClock clock;
+    private final long timeoutNanos;
+    private long lastReceivedNanos;
+
+    public IsolationDetector(NodeSettings<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
+        this.parts = parts;
+        this.leadership = leadership;
+        this.clock = clock;
+        this.timeoutNanos = ELECTIONS * settings.timing().electionTimeout().toNanos();
+        this.lastReceivedNanos = clock.nowNanos();
+    }
+
+    /** Records that a peer has sent a message. */
+    public void resetTimer() {
+        lastReceivedNanos = clock.nowNanos();
+    }
+
+    /** Reconnects to all connected peers if the timeout has elapsed. */
+    public void sweep() {
+        if (leadership.isLeading() || parts.connected().get().isEmpty()) {
+            resetTimer();
+        } else if (clock.nowNanos() - lastReceivedNanos >= timeoutNanos) {
+            resetTimer();
+            parts.addresses().reconnect(parts.connected().get());
+        }
+    }
+}

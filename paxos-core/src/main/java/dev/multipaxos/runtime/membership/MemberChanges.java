@@ -1,0 +1,424 @@
+package dev.multipaxos.runtime.membership;
+
+import dev.multipaxos.core.Awaited;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Quorums;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.core.Voter;
+import dev.multipaxos.runtime.calls.ChangeCall;
+import dev.multipaxos.runtime.calls.ClientService;
+import dev.multipaxos.runtime.calls.MembershipHandler;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.leadership.PeerDiskStatus;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.wire.ChangeRequest;
+import dev.multipaxos.wire.ChangeStatus;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.ControlMessage;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.IntToLongFunction;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles membership change requests. For a local caller, it repeats the request to the leader and reads the outcome
+ * from the local log. On the leader, it turns the oldest request into a change of the current configuration. Requests
+ * are repeated to each new leader, so none of this state needs to be durable. Owned by the event loop.
+ */
+public final class MemberChanges implements MembershipHandler {
+
+    /** The collaborators of this class. */
+    public record Parts(
+            Replica replica,
+            Driver driver,
+            JournalJob storage,
+            Outbox outbox,
+            Handshake handshake,
+            AddressBook addresses,
+            Supplier<Set<Integer>> connected,
+            IntToLongFunction announcedStorage,
+            ClientService clients,
+            ClusterFeatureLevels levels) {}
+
+    private static final long REPEAT_NANOS = 100_000_000;
+    /** A request that is not repeated within this time is dropped. */
+    private static final long FORGET_NANOS = 2_000_000_000;
+
+    private final NodeSettings<?, ?> settings;
+    private final NodeIdentity identity;
+    private final Parts parts;
+    private final Replica replica;
+    private final Leadership leadership;
+    private final PeerDiskStatus disks;
+    private final TurnClock clock;
+    private final List<ChangeCall> calls = new ArrayList<>();
+    private final Map<Long, Long> wanted =
+            new LinkedHashMap<>(); // when each request was last received, in order of arrival
+    private long lastSentNanos;
+
+    public MemberChanges(
+            NodeSettings<?, ?> settings,
+            NodeIdentity identity,
+            Parts parts,
+            Leadership leadership,
+            PeerDiskStatus disks,
+            TurnClock clock) {
+        this.settings = settings;
+        this.identity = identity;
+        this.parts = parts;
+        this.replica = parts.replica();
+        this.leadership = leadership;
+        this.disks = disks;
+        this.clock = clock;
+        this.lastSentNanos = clock.nowNanos();
+    }
+
+    // ---- for this node's callers
+
+    public void add(ChangeCall call) {
+        calls.add(call);
+        lastSentNanos = clock.nowNanos() - REPEAT_NANOS; // send immediately
+    }
+
+    /** Checks the progress of the local requests and repeats them. Called periodically. */
+    public void sweep(long nowNanos) {
+        boolean asks = nowNanos - lastSentNanos >= REPEAT_NANOS;
+        lastSentNanos = asks ? nowNanos : lastSentNanos;
+        Register register = replica.register();
+        boolean governed = isInEffect(register);
+        for (Iterator<ChangeCall> all = calls.iterator(); all.hasNext(); ) {
+            ChangeCall call = all.next();
+            call.read(register, governed);
+            call.withdrawIfDue(nowNanos);
+            if (!call.isOver()) {
+                if (call.deadlineNanos() - nowNanos <= 0) {
+                    call.expire();
+                } else if (asks) {
+                    ask(call, register);
+                }
+            }
+            if (call.isOver()) {
+                all.remove();
+            }
+        }
+        if (leadership.isLeading()) {
+            forget(nowNanos);
+        } else {
+            wanted.clear();
+        }
+        parts.clients().publishMembers();
+    }
+
+    /** {@return whether the configuration of the last change is in effect} */
+    private boolean isInEffect(Register register) {
+        return replica.chosenUpTo() >= register.version() + settings.limits().alpha() - 1;
+    }
+
+    private void ask(ChangeCall call, Register register) {
+        int leader = leadership.leader();
+        if (leadership.isLeading()) {
+            call.onLeaderProgress(leader, lead(call.buildRequest(register, leader)));
+        } else if (leader != 0 && parts.handshake().levels(leader).covers(FeatureLevels.MEMBERS)) {
+            parts.outbox().send(leader, new ControlMessage.ChangeMembers(call.buildRequest(register, leader)));
+        } else if (leader != 0) {
+            call.waits(
+                    leader,
+                    "the leader, node " + leader
+                            + ", cannot be reached from this node, or runs a version of the library that does not"
+                            + " support membership changes: upgrade it");
+        }
+    }
+
+    /** Handles the leader's response. */
+    public void onProgress(int leader, ChangeStatus progress) {
+        for (ChangeCall call : calls) {
+            if (call.id() == progress.change()) {
+                call.onLeaderProgress(leader, progress);
+            }
+        }
+    }
+
+    public void failAll(RuntimeException why) {
+        calls.forEach(call -> call.fail(why));
+        calls.clear();
+    }
+
+    // ---- while this node leads
+
+    /** Handles a change request from another node. */
+    public void onChangeRequest(int from, ChangeRequest changeRequest) {
+        if (leadership.isLeading()) {
+            parts.outbox().send(from, new ControlMessage.ChangeProgress(lead(changeRequest)));
+        }
+    }
+
+    @Override
+    public ChangeStatus change(ChangeRequest changeRequest) {
+        return lead(changeRequest);
+    }
+
+    private void forget(long nowNanos) {
+        if (wanted.values().removeIf(heard -> nowNanos - heard > FORGET_NANOS)) {
+            parts.driver().handle(new Input.Change(null)); // the next change starts when its request is repeated
+        }
+    }
+
+    private ChangeStatus lead(ChangeRequest changeRequest) {
+        Register register = replica.register();
+        long slot = register.slotOf(changeRequest.change());
+        if (slot != 0) {
+            wanted.remove(changeRequest.change());
+            boolean settled = slot != register.version() || register.isSettled();
+            return new ChangeStatus(
+                    changeRequest.change(), 0, 0, "", false, slot, settled, settled || isInEffect(register));
+        }
+        String problem = changeRequest.withdrawn() ? "the change was withdrawn" : problem(register, changeRequest);
+        if (problem != null) {
+            return refuse(changeRequest, problem);
+        }
+        wanted.put(changeRequest.change(), clock.nowNanos());
+        if (!isFirst(changeRequest)) {
+            return waiting(changeRequest, 0, 0, "another membership change is ahead of this one");
+        } else if (!register.isSettled()) {
+            return waiting(changeRequest, 0, 0, "the change of slot " + register.version() + " is not settled yet");
+        }
+        return propose(register, changeRequest);
+    }
+
+    private ChangeStatus refuse(ChangeRequest changeRequest, String problem) {
+        if (isFirst(changeRequest) && replica.hasProposedChange()) {
+            return waiting(changeRequest, 0, 0, ""); // already proposed, so the log determines the outcome
+        } else if (isFirst(changeRequest)) {
+            parts.driver().handle(new Input.Change(null));
+        }
+        wanted.remove(changeRequest.change());
+        return new ChangeStatus(changeRequest.change(), 0, 0, problem, true);
+    }
+
+    /** Returns whether this is the request that is currently being carried out. */
+    private boolean isFirst(ChangeRequest changeRequest) {
+        return !wanted.isEmpty() && wanted.keySet().iterator().next() == changeRequest.change();
+    }
+
+    private static ChangeStatus waiting(ChangeRequest changeRequest, int node, long slots, String why) {
+        return new ChangeStatus(changeRequest.change(), node, slots, why, false);
+    }
+
+    /** Returns why a request can never take effect, or null if it can. */
+    private @Nullable String problem(Register register, ChangeRequest changeRequest) {
+        if (register.mayHaveForgotten(changeRequest.base())) {
+            return "too many changes have followed since this one was first requested, so it is unknown"
+                    + " whether it took effect: check the members, and request another change if necessary";
+        }
+        for (int node : changeRequest.removed()) {
+            if (!register.members().contains(node)) {
+                return "node " + node + " is not a member; the members are "
+                        + register.members().nodes();
+            }
+        }
+        for (int node : changeRequest.added()) {
+            if (register.members().contains(node)) {
+                return "node " + node + " is already a member";
+            } else if (register.isRemoved(node) || register.isMember(node)) {
+                return "node " + node
+                        + " was removed, and ids are never reused. Start the machine with an empty directory"
+                        + " and a new id, for example " + free(register) + ", and add that id";
+            }
+        }
+        int count = register.members().size()
+                - changeRequest.removed().size()
+                + changeRequest.added().size();
+        int all = register.members().size() + changeRequest.added().size();
+        boolean zones = countsZones(register, changeRequest);
+        if (count == 0) {
+            return "no member would be left";
+        } else if (all > Configuration.MEMBERS_MAX) {
+            return "until the change is settled there would be " + all
+                    + " members, counting old and new, but the maximum is " + Configuration.MEMBERS_MAX
+                    + ". Remove some members first";
+        } else if (nodes(register, changeRequest)
+                .allMatch(node -> parts.addresses().kind(node) == Contact.Kind.WITNESS)) {
+            return "only witnesses would be left, which have no state machine";
+        } else if (changeRequest.phase1() == 0 && !isMajority(register.members())) {
+            return "the cluster uses custom quorums: specify with withQuorums(…) how many of the "
+                    + (zones ? "zones" : count + " members") + " form a quorum after the change";
+        } else if (!zones
+                && hasInvalidQuorums(
+                        changeRequest, count)) { // zones are checked once each new node has reported its zone
+            return invalidQuorumsMessage(changeRequest, count, "members");
+        } else if (identity.founding().members().size() == 1
+                && settings.joinConfig() == null
+                && identity.isFounder(identity.node())) {
+            return "node " + identity.node()
+                    + " bootstrapped the cluster alone, so the same start with an empty directory would"
+                    + " bootstrap a second cluster beside the other members. Restart it on its current"
+                    + " directory with join(…) instead of member(…), and repeat the request";
+        }
+        return null;
+    }
+
+    private static Stream<Integer> nodes(Register register, ChangeRequest changeRequest) {
+        return Stream.concat(
+                changeRequest.added().stream(),
+                register.members().nodes().stream()
+                        .filter(node -> !changeRequest.removed().contains(node)));
+    }
+
+    private static boolean isMajority(Configuration members) {
+        return members.quorums().equals(Quorums.majority(members.quorums().voters()));
+    }
+
+    private static boolean hasInvalidQuorums(ChangeRequest changeRequest, int count) {
+        return changeRequest.phase1() != 0
+                && (changeRequest.phase1() > count
+                        || changeRequest.phase2() > count
+                        || changeRequest.phase1() + changeRequest.phase2() <= count);
+    }
+
+    private static String invalidQuorumsMessage(ChangeRequest changeRequest, int count, String voters) {
+        return "quorums of " + changeRequest.phase1() + " and " + changeRequest.phase2() + " of " + count + " " + voters
+                + " are invalid: each must be at most the total, and they must intersect";
+    }
+
+    private static int free(Register register) {
+        return (int) register.named().last(register.named().count() - 1) + 1;
+    }
+
+    /**
+     * Turns a request into a new configuration, in which each voter has the storage id that it uses in the protocol.
+     */
+    private ChangeStatus propose(Register register, ChangeRequest changeRequest) {
+        TreeSet<Integer> nodes = new TreeSet<>(nodes(register, changeRequest).toList());
+        if (nodes.stream().noneMatch(node -> parts.addresses().kind(node) == Contact.Kind.STATE)) {
+            int silent = nodes.stream()
+                    .filter(node -> parts.addresses().kind(node) == Contact.Kind.UNKNOWN)
+                    .findFirst()
+                    .orElseThrow();
+            return waiting(
+                    changeRequest,
+                    silent,
+                    0,
+                    "node " + silent + " has not yet reported whether it has a state machine");
+        }
+        List<Voter> voters = new ArrayList<>();
+        Set<String> zones = new HashSet<>();
+        for (int node : nodes) {
+            long storage = storage(register, node);
+            if (storage == 0) {
+                return waiting(changeRequest, node, 0, reason(node, 0));
+            }
+            String zone = countsZones(register, changeRequest) ? zone(register.members(), node) : "";
+            if (zone.isEmpty() && countsZones(register, changeRequest)) {
+                return waiting(
+                        changeRequest,
+                        node,
+                        0,
+                        "node " + node
+                                + " has not reported a zone, but the quorums are to count zones: restart it on its"
+                                + " current directory with join(new Member(" + node + ", address, zone), …)");
+            }
+            zones.add(zone);
+            voters.add(new Voter(node, storage, zone));
+        }
+        int count = countsZones(register, changeRequest) ? zones.size() : voters.size();
+        if (hasInvalidQuorums(changeRequest, count)) {
+            return refuse(changeRequest, invalidQuorumsMessage(changeRequest, count, "zones"));
+        } else if (changeRequest.zones() != null && zones.size() == 1 && !zones.contains("") && voters.size() > 1) {
+            return refuse(
+                    changeRequest,
+                    "all members are in zone " + voters.get(0).zone() + ", so quorums cannot count zones");
+        }
+        Quorums quorums = changeRequest.phase1() == 0
+                ? Quorums.majority(count)
+                : new Quorums(count, changeRequest.phase1(), changeRequest.phase2());
+        Configuration next = new Configuration(quorums, voters);
+        FeatureLevels needed = FeatureLevels.of(next);
+        for (int node : parts.connected().get()) {
+            boolean concerned = nodes.contains(node) || register.isMember(node);
+            if (concerned && !parts.handshake().levels(node).covers(needed)) {
+                return waiting(
+                        changeRequest,
+                        node,
+                        0,
+                        "node " + node + " runs a version of the library that does not support "
+                                + (next.hasZones() ? "zones" : "membership changes") + ": upgrade it");
+            }
+        }
+        parts.handshake().require(needed);
+        FeatureLevelMonitor.requireOfStorage(parts.storage(), parts.levels(), needed);
+        parts.driver()
+                .handle(new Input.Change(
+                        new Value.Reconfigure(changeRequest.change(), register.version(), next), disks.nodes()));
+        Awaited awaited = replica.awaited();
+        return awaited == null
+                ? waiting(changeRequest, 0, 0, "")
+                : waiting(changeRequest, awaited.node(), awaited.slots(), reason(awaited.node(), awaited.slots()));
+    }
+
+    /** A pinned storage id is not used, because it may belong to a duplicate node that was never confirmed. */
+    private long storage(Register register, int node) {
+        long named = register.members().storage(node);
+        long known = named == 0 ? replica.storage(node) : named;
+        return known == 0 ? parts.announcedStorage().applyAsLong(node) : known;
+    }
+
+    /** {@return why a change waits for a node} If this node refused its handshake, only this node knows the details. */
+    private String reason(int node, long slots) {
+        String lack = parts.handshake().lack(node);
+        String full = disks.of(node);
+        return !lack.isEmpty() ? lack : !full.isEmpty() ? full : ChangeCall.reason(node, slots);
+    }
+
+    private static boolean countsZones(Register register, ChangeRequest changeRequest) {
+        Boolean wanted = changeRequest.zones();
+        return wanted == null ? register.members().hasZones() : wanted;
+    }
+
+    /** A member that has a zone keeps it. Other nodes report their own zone. */
+    private String zone(Configuration members, int node) {
+        String zone = members.zone(node);
+        return zone.isEmpty() ? parts.addresses().zone(node) : zone;
+    }
+
+    @Override
+    public ClientMessage.Description describe(long id) {
+        return new ClientMessage.Description(
+                id,
+                identity.foundingBytes(),
+                identity.node(),
+                replica.register(),
+                parts.addresses().contacts(),
+                leadership.leader(),
+                parts.handshake().instanceId(),
+                isStale());
+    }
+
+    /**
+     * A change takes effect α slots after its own slot, so a node that lags by fewer slots knows the current members.
+     */
+    private boolean isStale() {
+        return leadership.leader() == 0
+                || replica.knownUpTo() - replica.slotOut() >= settings.limits().alpha();
+    }
+}

@@ -1,0 +1,142 @@
+package dev.multipaxos.runtime.membership;
+
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.PaxosException.StorageRefused.Reason;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.loop.LeaseClock;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.BootstrapBarrier;
+import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.stored.Contacts;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+
+/** Updates the rest of the node when the log changes the membership. Owned by the event loop. */
+public final class MembershipMonitor {
+
+    /** The collaborators of this class. */
+    public record Parts(
+            Replica replica,
+            JournalJob storage,
+            Handshake handshake,
+            AddressBook addresses,
+            Supplier<Set<Integer>> connected,
+            ClusterFeatureLevels levels,
+            FeatureLevelUpgrade featureLevelUpgrade,
+            NodeListener listener) {}
+
+    private static final Logger LOG = NodeLog.of(MembershipMonitor.class);
+
+    private final NodeSettings<?, ?> settings;
+    private final NodeIdentity identity;
+    private final Parts parts;
+    private final Replica replica;
+    private final LeaseClock lease;
+    private final TurnClock clock;
+    private long version = -1;
+    private boolean settled;
+    private boolean removed;
+    private long removedNanos;
+
+    public MembershipMonitor(
+            NodeSettings<?, ?> settings, NodeIdentity identity, Parts parts, LeaseClock lease, TurnClock clock) {
+        this.settings = settings;
+        this.identity = identity;
+        this.parts = parts;
+        this.replica = parts.replica();
+        this.lease = lease;
+        this.clock = clock;
+        follow(replica.register());
+    }
+
+    /**
+     * Checks for a new membership state.
+     *
+     * @throws StorageRefused if this node must stop
+     */
+    public void notice() {
+        Register register = replica.register();
+        if (register.version() != version || register.isSettled() != settled) {
+            boolean isChange = register.version() != version;
+            follow(register);
+            announce(register, isChange);
+        }
+        if (parts.addresses().takeMoved()) {
+            FeatureLevelMonitor.requireOfStorage(parts.storage(), parts.levels(), FeatureLevels.MEMBERS);
+            noteContacts();
+        }
+        // A removed leader stops after a delay, so that its followers learn that the change is settled and elect a new
+        // leader.
+        if (removed
+                && clock.nowNanos() - removedNanos
+                        >= settings.timing().electionTimeout().toNanos()) {
+            throw BootstrapBarrier.removed(settings.node(), "");
+        }
+    }
+
+    /** {@return whether there are members that this node cannot reach} */
+    public boolean isMissingSome() {
+        Set<Integer> reached = parts.connected().get();
+        return replica.register().members().voters().stream()
+                .anyMatch(voter -> voter.node() != settings.node() && !reached.contains(voter.node()));
+    }
+
+    private void follow(Register register) {
+        version = register.version();
+        settled = register.isSettled();
+        parts.handshake().follow(register);
+        parts.addresses().follow(register, parts.connected().get());
+        parts.featureLevelUpgrade().follow(register);
+        if (!register.isOnly(settings.node())) {
+            lease.mayGrant(settings.timing().lease().toNanos());
+        }
+        long named = register.storage(settings.node());
+        if (named != 0 && named != identity.storageId()) {
+            throw new StorageRefused(
+                    Reason.LOST_MEMORY,
+                    "node " + settings.node() + " is a member with another directory (storage "
+                            + Long.toHexString(named) + "), but runs with storage "
+                            + Long.toHexString(identity.storageId())
+                            + ". Run a single instance of the node, with its original directory. If that directory is"
+                            + " lost, start the machine with join(…), an empty directory and a new id, and replace"
+                            + " this member with members().replace(…)");
+        }
+        if (register.isRemoved(settings.node()) && !removed) {
+            removed = true;
+            removedNanos = clock.nowNanos();
+        }
+    }
+
+    private void noteContacts() {
+        parts.storage().noteNow(new Contacts(parts.addresses().contacts()), replica.promised());
+    }
+
+    private void announce(Register register, boolean isChange) {
+        Set<Integer> members = register.members().nodes();
+        Configuration former = register.former();
+        boolean removesSome =
+                former != null && former.voters().stream().anyMatch(voter -> !members.contains(voter.node()));
+        LOG.info(
+                "node {}: the members are {} ({})",
+                settings.node(),
+                members,
+                isChange
+                        ? "from slot " + (version + settings.limits().alpha()) + " on"
+                                + (removesSome ? "; the removed members are still needed" : "")
+                        : "settled: no other node is needed any more");
+        noteContacts();
+        parts.listener().membersChanged(members, register.isSettled());
+    }
+}

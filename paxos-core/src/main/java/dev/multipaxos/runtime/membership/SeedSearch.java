@@ -1,0 +1,87 @@
+package dev.multipaxos.runtime.membership;
+
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.PeerEvents;
+import dev.multipaxos.runtime.peer.PeerGate;
+import dev.multipaxos.runtime.startup.ClusterJoin;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.InstanceId;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Queries the node's configured addresses for the members while some are unreachable, because all members may have
+ * moved since this node last ran. After a failed request, the next address is tried immediately. Owned by the event
+ * loop.
+ */
+public final class SeedSearch {
+
+    private static final long REQUEST_INTERVAL_NANOS = 2_000_000_000;
+
+    private final NodeIdentity identity;
+    private final LongSupplier instanceId;
+    private final Transport transport;
+    private final Mailbox<? extends PeerEvents> mailbox;
+    private final List<String> seeds;
+    private long askedNanos;
+    private int turn;
+    private int left; // addresses left in this round
+    private volatile boolean lastRequestFailed; // whether the last request failed; set by the transport
+
+    public SeedSearch(
+            NodeSettings<?, ?> settings,
+            NodeIdentity identity,
+            LongSupplier instanceId,
+            List<Contact> contacts,
+            Mailbox<? extends PeerEvents> mailbox,
+            long nowNanos) {
+        this.identity = identity;
+        this.instanceId = instanceId;
+        this.transport = settings.transport();
+        this.mailbox = mailbox;
+        this.seeds = settings.joinConfig() == null
+                ? outdatedAddresses(settings, contacts)
+                : settings.joinConfig().seeds();
+        this.askedNanos = nowNanos - REQUEST_INTERVAL_NANOS; // the first request is due immediately
+    }
+
+    /** {@return the configured addresses of initial members that were at another address when this node last ran} */
+    private static List<String> outdatedAddresses(NodeSettings<?, ?> settings, List<Contact> contacts) {
+        Set<String> known = contacts.stream()
+                .map(contact -> Address.plain(contact.address()))
+                .collect(Collectors.toSet());
+        return settings.membership().members().stream()
+                .filter(founder -> founder.id() != settings.node() && !known.contains(Address.plain(founder.address())))
+                .map(founder -> founder.address())
+                .toList();
+    }
+
+    /** Queries the next address if a request is due and a member is unreachable. */
+    public void sweep(boolean isMissing, long nowNanos) {
+        boolean begins = nowNanos - askedNanos >= REQUEST_INTERVAL_NANOS;
+        if (seeds.isEmpty() || !isMissing || !(begins || (lastRequestFailed && left > 0))) {
+            return;
+        }
+        left = (begins ? seeds.size() : left) - 1;
+        lastRequestFailed = false;
+        askedNanos = nowNanos;
+        turn = (turn + 1) % seeds.size();
+        String seed = seeds.get(turn);
+        ClusterJoin.describe(transport, identity.group(), seed, response -> {
+            if (response != null
+                    && BootstrapConfigCodec.clusterId(response.foundingRecord()) == identity.cluster()
+                    && !InstanceId.differ(response.instanceId(), instanceId.getAsLong())) {
+                mailbox.add(new PeerGate.Described(response.contacts()));
+            } else {
+                lastRequestFailed = true;
+            }
+        });
+    }
+}

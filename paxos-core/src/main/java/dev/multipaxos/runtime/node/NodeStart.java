@@ -1,0 +1,204 @@
+package dev.multipaxos.runtime.node;
+
+import dev.multipaxos.Member;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.runtime.execution.ChosenMembers;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.SlotExecution;
+import dev.multipaxos.runtime.group.EventDispatcher;
+import dev.multipaxos.runtime.group.NodeRuntime;
+import dev.multipaxos.runtime.group.Wiring;
+import dev.multipaxos.runtime.journal.CorruptionReporter;
+import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.runtime.peer.BootstrapCheck;
+import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.runtime.startup.ClusterJoin;
+import dev.multipaxos.runtime.startup.EarlyTransport;
+import dev.multipaxos.runtime.startup.ProtocolNumbers;
+import dev.multipaxos.runtime.startup.RecoveredState;
+import dev.multipaxos.runtime.startup.StorageRecovery;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.stored.ProtocolBuffers;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts a node: storage, replay, transport and threads. A failed start releases only the resources that it acquired,
+ * because the storage and the transport may belong to a running node.
+ */
+public final class NodeStart {
+
+    private NodeStart() {}
+
+    /**
+     * Starts a node. A pending interrupt of the calling thread is deferred until the start ends. Application code runs
+     * with its own class loader as the context class loader.
+     *
+     * @param configured the configured settings
+     * @param <C> the command type
+     * @param <R> the result type
+     * @return the running node
+     * @throws PaxosException.InvalidConfiguration if the state machine belongs to another start; nothing was changed
+     * @throws PaxosException.StartFailed if the start fails; all resources were released
+     */
+    public static <C, R> NodeRuntime<C, R> start(NodeSettings<C, R> configured) {
+        NodeSettings<C, R> settings = configured;
+        StateMachineReuseCheck.Use machine = StateMachineReuseCheck.use(settings.stateMachine(), settings.node());
+        AtomicBoolean executed = new AtomicBoolean();
+        Thread caller = Thread.currentThread();
+        ClassLoader loader = caller.getContextClassLoader();
+        caller.setContextClassLoader(settings.stateMachine().getClass().getClassLoader());
+        boolean interrupted = Thread.interrupted(); // an interrupt would close the file channels
+        boolean runs = false;
+        try {
+            checkLibraries(settings);
+            JoinConfig joinConfig = settings.joinConfig();
+            if (joinConfig != null) {
+                settings = ClusterJoin.complete(settings, joinConfig);
+            }
+            NodeRuntime<C, R> node = open(settings, Wiring.DIRECT, executed);
+            run(settings, node, executed);
+            machine.runs(node);
+            runs = true;
+            return node;
+        } catch (Exception e) {
+            throw new PaxosException.StartFailed(
+                    (settings.node() == 0 ? "the node" : "node " + settings.node()) + " cannot start: "
+                            + Objects.requireNonNullElse(e.getMessage(), e.toString()),
+                    e);
+        } finally {
+            if (!runs) {
+                machine.failed(executed.get());
+                if (settings.transport() instanceof EarlyTransport early) {
+                    early.close(); // this start has bound its port, to reach the seeds
+                }
+            }
+            caller.setContextClassLoader(loader);
+            if (interrupted) {
+                caller.interrupt();
+            }
+        }
+    }
+
+    /** Checks, before the first write, that the libraries supplied by the application are present and compatible. */
+    static void checkLibraries(NodeSettings<?, ?> settings) throws IOException {
+        try {
+            Logger log = LoggerFactory.getLogger(NodeStart.class);
+            JoinConfig joinConfig = settings.joinConfig();
+            String unreachable = joinConfig == null
+                    ? unreachable(settings.node(), settings.bind(), settings.membership())
+                    : unreachable(joinConfig.address(), joinConfig.seeds());
+            if (!unreachable.isEmpty()) {
+                log.warn(unreachable);
+            }
+        } catch (LinkageError e) {
+            throw new IOException("the library needs SLF4J 2 (org.slf4j:slf4j-api) on the class path: " + e, e);
+        }
+        ProtocolBuffers.check();
+        settings.transport().check();
+    }
+
+    /** Returns why other members cannot reach a node at its bind address, or an empty string if no problem is known. */
+    static String unreachable(int node, String bind, Membership membership) {
+        List<Member> elsewhere = membership.members().stream()
+                .filter(member -> member.id() != node && !Address.isLoopback(member.address()))
+                .toList();
+        return elsewhere.isEmpty() || !Address.isLoopback(bind)
+                ? ""
+                : "node " + node + " listens on " + bind + ", where only its own machine can reach it, but members "
+                        + elsewhere
+                        + " are on other machines: correct its address in the member list, or set the listen"
+                        + " address with bind(\"0.0.0.0:port\")";
+    }
+
+    /** Returns why other members cannot reach a node at its advertised address; empty if no problem is known. */
+    static String unreachable(String address, List<String> seeds) {
+        List<String> elsewhere =
+                seeds.stream().filter(seed -> !Address.isLoopback(seed)).toList();
+        return elsewhere.isEmpty() || !Address.isLoopback(address)
+                ? ""
+                : "this node advertises the address " + address + ", where only its own machine can reach it, but "
+                        + elsewhere + " are on other machines: pass join(…) an address that they can reach, and set the"
+                        + " listen address with bind(\"0.0.0.0:port\") if it differs";
+    }
+
+    /** Runs an assembled node, or closes it if that fails. */
+    private static void run(NodeSettings<?, ?> settings, NodeRuntime<?, ?> node, AtomicBoolean executed)
+            throws IOException {
+        try {
+            listen(node);
+            executed.set(true); // the first threads may execute commands even if a later one fails to start
+            node.run(); // last, so that an earlier failure leaves only storage and transport to close
+        } catch (Throwable failure) {
+            release(failure, node::close);
+            if (node.status().port() != 0) { // otherwise the transport was not started, or another node started it
+                release(failure, settings.transport()::close);
+            }
+            throw failure;
+        }
+    }
+
+    static void listen(NodeRuntime<?, ?> node) throws IOException {
+        try {
+            node.listen();
+        } catch (IOException e) {
+            throw new IOException(
+                    e.getMessage()
+                            + ". If another process or an unclosed node listens there, stop it; if the address does"
+                            + " not belong to this machine, set the listen address with bind(\"0.0.0.0:port\")",
+                    e);
+        }
+    }
+
+    /**
+     * Opens the storage, replays its contents, and assembles a node that is not yet running.
+     *
+     * @throws StorageException if the storage cannot be opened or read
+     */
+    static <C, R> NodeRuntime<C, R> open(NodeSettings<C, R> settings, Wiring wiring) throws StorageException {
+        return open(settings, wiring, new AtomicBoolean());
+    }
+
+    private static <C, R> NodeRuntime<C, R> open(NodeSettings<C, R> settings, Wiring wiring, AtomicBoolean executed)
+            throws StorageException {
+        DurableStorage storage = settings.storage();
+        BootstrapCheck bootstrapCheck = BootstrapCheck.of(settings);
+        DurableStorage.Identity identity = storage.open(settings.node(), bootstrapCheck.encoded());
+        try { // from here on, this start owns the storage
+            Execution<C, R> execution = new Execution<>(
+                    settings.stateMachine(),
+                    settings.commands(),
+                    settings.answers(),
+                    new Sessions(wiring.sessions()),
+                    new ClusterFeatureLevels(settings.node(), BootstrapCheck.levels(settings, bootstrapCheck.record())),
+                    new ChosenMembers(ProtocolNumbers.configuration(bootstrapCheck.record())));
+            SlotExecution slots = wiring.execution(execution);
+            Mailbox<EventDispatcher> mailbox = new Mailbox<>(settings.limits().arrivingBytes());
+            storage.watch(new CorruptionReporter(settings.group(), mailbox));
+            RecoveredState recoveredState = new StorageRecovery(settings, bootstrapCheck, execution, slots, executed)
+                    .recover(identity, wiring.time());
+            return new NodeRuntime<>(settings, wiring, recoveredState, execution, slots, mailbox);
+        } catch (Throwable failure) {
+            release(failure, storage::close);
+            throw failure;
+        }
+    }
+
+    private static void release(Throwable failure, Runnable close) {
+        try {
+            close.run();
+        } catch (RuntimeException | Error e) {
+            failure.addSuppressed(e);
+        }
+    }
+}

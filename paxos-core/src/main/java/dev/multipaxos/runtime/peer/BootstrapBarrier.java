@@ -1,0 +1,200 @@
+package dev.multipaxos.runtime.peer;
+
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.PaxosException.StorageRefused.Reason;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.Hello.Cause;
+import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Keeps a newly formatted storage from voting, promising and campaigning until a majority of the <i>other</i> initial
+ * members have durably recorded it as this node's first storage ({@code docs/internals/protocol.md} §8, Identity). At
+ * most one storage per node can pass this barrier, so a wiped disk or a duplicate process cannot vote again where the
+ * first storage has voted.
+ * <p>The protocol core is not invoked until the wait ends. The end is recorded in the journal, so each storage waits
+ * only once. Owned by the event loop.
+ */
+public final class BootstrapBarrier {
+    private static final Logger LOG = NodeLog.of(BootstrapBarrier.class);
+    private static final long LOG_INTERVAL_NANOS = 5_000_000_000L;
+    private static final long LOG_INTERVAL_NANOS_MAX = 60_000_000_000L;
+
+    private final NodeIdentity identity;
+    private final IntConsumer asks;
+    private final long askNanos;
+    private final int needed;
+    // The initial members that have not confirmed this storage.
+    private final TreeSet<Integer> silent = new TreeSet<>();
+    private int agreed; // The number of initial members that have confirmed this storage.
+
+    private boolean over;
+    private boolean enough; // Whether enough members have confirmed. The record may not be durable yet.
+    private volatile List<Integer> awaited;
+    private long askedNanos;
+    private long loggedNanos;
+    private long logIntervalNanos = LOG_INTERVAL_NANOS;
+
+    /**
+     * Starts the wait.
+     * @param asks asks an initial member whether it has durably recorded this storage
+     * @param confirmed whether the journal records that the wait has ended
+     * @param askNanos the retry interval for members that have not responded
+     */
+    public BootstrapBarrier(NodeIdentity identity, IntConsumer asks, boolean confirmed, long askNanos, long nowNanos) {
+        this.identity = identity;
+        this.asks = asks;
+        this.askNanos = askNanos;
+        this.askedNanos = nowNanos;
+        this.loggedNanos = nowNanos;
+        identity.founding().members().stream()
+                .map(founder -> founder.node())
+                .filter(node -> node != identity.node())
+                .forEach(silent::add);
+        // A member that joins later is identified by the log, and needs no confirmation.
+        this.needed = identity.isFounder(identity.node()) ? needed(silent.size()) : 0;
+        this.over = confirmed || needed == 0;
+        this.awaited = over ? List.of() : List.copyOf(silent);
+    }
+
+    /**
+     * Requires a majority, so that two storages of one node cannot both reach it. A single initial member needs no
+     * confirmation.
+     */
+    private static int needed(int others) {
+        return others == 0 ? 0 : others / 2 + 1;
+    }
+
+    /** {@return whether this storage may vote} */
+    public boolean isOver() {
+        return over;
+    }
+
+    /**
+     * {@return the initial members that have not confirmed this storage, ascending; empty once it may vote} Any thread
+     * may call this.
+     */
+    public List<Integer> awaited() {
+        return awaited;
+    }
+
+    /** Periodically asks the members that have not responded. */
+    public void ask(long nowNanos) {
+        if (over || enough) {
+            return;
+        }
+        if (nowNanos - askedNanos >= askNanos) {
+            askedNanos = nowNanos;
+            silent.forEach(asks::accept);
+        }
+        if (nowNanos - loggedNanos >= logIntervalNanos) {
+            loggedNanos = nowNanos;
+            logIntervalNanos = Math.min(2 * logIntervalNanos, LOG_INTERVAL_NANOS_MAX);
+            LOG.info(
+                    "node {} is starting for the first time and does not vote until {} more of nodes {} are"
+                            + " running and have durably recorded its storage. If an address in the list of members"
+                            + " is wrong, correct it on all members and restart them on the same directories",
+                    identity.node(),
+                    needed - agreed,
+                    silent);
+        }
+    }
+
+    /**
+     * Counts a confirmation. Returns true if it completes the majority, in which case {@link #record} must be written.
+     */
+    public boolean agrees(int from, ControlMessage.PinReply reply) {
+        if (over || enough || reply.storageId() != identity.storageId() || !silent.remove(from)) {
+            return false;
+        }
+        agreed++;
+        awaited = List.copyOf(silent);
+        enough = agreed >= needed;
+        return enough;
+    }
+
+    /**
+     * Decides whether a peer's permanent refusal of this storage stops the node. A report of a stale copy always does,
+     * because the peer has observed it. A report of a different storage from one initial member does so only before
+     * this storage is confirmed. Afterwards a majority knows this storage as the first, so the refusing peer must have
+     * met a duplicate. For a node that is not an initial member, such a report is always based on the log.
+     * @param refusal the peer's refusal, which refers to this storage
+     * @return the exception that stops the node; null if the node continues
+     */
+    @Nullable
+    public StorageRefused judge(Hello.Refusal refusal) {
+        Cause cause = refusal.exclusion() == null
+                ? Cause.ANOTHER_STORAGE
+                : refusal.exclusion().cause();
+        if (cause == Cause.REMOVED) { // Peers report a removal only after reading it in the log.
+            return removed(identity.node(), " The other member reported: " + fact(refusal));
+        }
+        // The log names the other storage.
+        if (cause == Cause.ANOTHER_STORAGE && !identity.isFounder(identity.node())) {
+            return new StorageRefused(
+                    Reason.LOST_MEMORY,
+                    "node id " + identity.node()
+                            + " belongs to a member on another machine, or in another directory on this machine. If"
+                            + " this node was that member, start it with its original directory, and only once."
+                            + " Otherwise start it with an empty directory and a new id, by join(…): two nodes that"
+                            + " join at the same time may pick the same free id. The other member reported: "
+                            + fact(refusal));
+        }
+        boolean old = cause == Cause.OLD_COPY;
+        if (!old && over) {
+            return null;
+        }
+        return old
+                ? new StorageRefused(
+                        Reason.OLD_COPY,
+                        "the directory of node " + identity.node()
+                                + " is an old copy, or another process runs on a copy of it. Start the node with the"
+                                + " original, and only once. If the original is lost, this member is lost too; the"
+                                + " other members continue as long as they are a majority. The other member reported:"
+                                + " " + fact(refusal))
+                : new StorageRefused(
+                        Reason.LOST_MEMORY,
+                        "node " + identity.node()
+                                + " has lost its data, or was started twice: the other members know it by a different"
+                                + " directory. Start it with that directory, and only once. If that directory is"
+                                + " lost, this member is lost too; the other members continue as long as they are a"
+                                + " majority. If this cluster has never served a call, empty the directories of all"
+                                + " members and start them again. The other member reported: " + fact(refusal));
+    }
+
+    /** {@return the exception that stops a node that was permanently removed} */
+    public static StorageRefused removed(int node, String detail) {
+        return new StorageRefused(
+                Reason.REMOVED,
+                "node " + node
+                        + " was removed from the cluster: it is no longer needed, and its directory can be deleted."
+                        + " Remove the service that starts it. To use the machine again, start it with an empty"
+                        + " directory and a new node id, by join(…), and add that node." + detail);
+    }
+
+    /** {@return the first sentence of a refusal, without its advice, which would duplicate the advice given here} */
+    private static String fact(Hello.Refusal refusal) {
+        return refusal.reason().split("\\. ", 2)[0];
+    }
+
+    /** {@return the journal record that ends the wait} */
+    public BootstrapConfirmedRecord record() {
+        return new BootstrapConfirmedRecord(identity.storageId());
+    }
+
+    /** Ends the wait once the record is durable. */
+    public void confirmed() {
+        over = true;
+        awaited = List.of();
+        LOG.info(
+                "node {} votes from now on: {} of the other initial members have recorded its storage",
+                identity.node(),
+                agreed);
+    }
+}

@@ -1,0 +1,161 @@
+package dev.multipaxos.runtime.snapshot;
+
+import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.peer.ControlMessage;
+import java.util.zip.CRC32C;
+
+/**
+ * A snapshot that is being received in sequential chunks. Several chunks are requested ahead. Chunks that arrive out of
+ * order are ignored, and after a timeout the requests resume from the current position. Owned by the thread of {@link
+ * TransferJob}.
+ */
+final class IncomingSnapshot {
+
+    /** The maximum number of outstanding chunk requests, once the first chunk has arrived. */
+    private static final int AHEAD_MAX = 8;
+
+    private static final long RETRY_NANOS_MIN = 1_000_000_000;
+    private static final long RETRY_NANOS_MAX = 8_000_000_000L;
+
+    private final SnapshotStore.Id id;
+    private final ControlMessage.SnapshotId name;
+    private final SnapshotStore.Writer writer;
+    private final TransferContext host;
+    private final CRC32C checksum = new CRC32C();
+    private int from;
+    private int partBytes;
+    private int ahead = 1;
+    private long asked; // The byte offset up to which chunks were requested.
+    private long askedNanos;
+    private long progressNanos;
+    private long retryNanos = RETRY_NANOS_MIN;
+
+    /**
+     * Starts receiving a snapshot.
+     * @param from the sending member
+     * @param partBytesMax the largest chunk that fits into a frame
+     */
+    IncomingSnapshot(
+            SnapshotStore.Id id,
+            SnapshotStore.Writer writer,
+            int from,
+            int partBytesMax,
+            TransferContext host,
+            long nowNanos) {
+        this.id = id;
+        this.name = TransferJob.named(id);
+        this.writer = writer;
+        this.from = from;
+        this.partBytes = partBytesMax;
+        this.host = host;
+        this.progressNanos = nowNanos;
+    }
+
+    SnapshotStore.Id id() {
+        return id;
+    }
+
+    int from() {
+        return from;
+    }
+
+    SnapshotTransfer view(int self) {
+        return new SnapshotTransfer(from, self, id.slot(), writer.position(), id.bytes());
+    }
+
+    boolean isWhole() {
+        return writer.position() == id.bytes();
+    }
+
+    /** {@return whether the received bytes match the snapshot's checksum} */
+    boolean hasValidChecksum() {
+        return (int) checksum.getValue() == id.checksum();
+    }
+
+    /** {@return when the last requested chunk arrived} */
+    long progressNanos() {
+        return progressNanos;
+    }
+
+    /** Resumes from the current position with another member that has the same snapshot. */
+    void resumeWith(int provider, long nowNanos) {
+        from = provider;
+        progressNanos = nowNanos;
+        askAgain(nowNanos);
+    }
+
+    /** Requests as many chunks as the window allows. */
+    void ask(long nowNanos) {
+        while (asked < id.bytes() && asked - writer.position() < (long) ahead * partBytes) {
+            int length = (int) Math.min(partBytes, id.bytes() - asked);
+            host.sendMessage(from, new ControlMessage.SnapshotRequest(name, asked, length));
+            asked += length;
+            askedNanos = nowNanos;
+        }
+    }
+
+    private void askAgain(long nowNanos) {
+        asked = writer.position();
+        ahead = 1;
+        ask(nowNanos);
+    }
+
+    /** Retries if no chunk has arrived within the retry interval. */
+    void onTime(long nowNanos) {
+        if (nowNanos >= retryDueNanos()) {
+            retryNanos = Math.min(2 * retryNanos, RETRY_NANOS_MAX);
+            askAgain(nowNanos);
+        }
+    }
+
+    /** {@return when the next retry by {@link #onTime} is due} */
+    long retryDueNanos() {
+        return Math.max(askedNanos, progressNanos) + retryNanos;
+    }
+
+    /**
+     * Writes a received chunk.
+     * @return false if the chunk is not the next one expected
+     * @throws StorageException if the write failed
+     */
+    boolean onPart(int sender, ControlMessage.SnapshotChunk part, long nowNanos) throws StorageException {
+        Bytes bytes = part.bytes();
+        if (sender != from || !part.id().equals(name) || part.offset() != writer.position() || bytes.length() == 0) {
+            return false;
+        }
+        writer.write(bytes.array(), bytes.offset(), bytes.length());
+        checksum.update(bytes.array(), bytes.offset(), bytes.length());
+        progressNanos = nowNanos;
+        retryNanos = RETRY_NANOS_MIN;
+        if (bytes.length() < partBytes && !isWhole()) { // With smaller chunks, outstanding requests leave gaps.
+            partBytes = bytes.length();
+            asked = writer.position();
+        } else {
+            ahead = Math.min(AHEAD_MAX, 2 * ahead);
+        }
+        ask(nowNanos);
+        return true;
+    }
+
+    /** Notifies the sender that the log after the snapshot is still needed. */
+    void keepAlive() {
+        host.sendMessage(from, new ControlMessage.SnapshotRequest(name, id.bytes(), 0));
+    }
+
+    /**
+     * Makes the snapshot durable.
+     * @return the id that the store computed
+     * @throws StorageException if the commit failed
+     */
+    SnapshotStore.Id commit() throws StorageException {
+        return writer.commit();
+    }
+
+    /** Discards the received bytes unless they were committed. */
+    void close() {
+        writer.close();
+    }
+}

@@ -1,0 +1,142 @@
+package dev.multipaxos.runtime.snapshot;
+
+import dev.multipaxos.Retention;
+import dev.multipaxos.spi.SnapshotStore;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the verification period, during which new snapshots are unverified (on trial). In this period the latest
+ * promoted snapshot and the log after it are kept too, so that the next start can fall back on them if {@code restore}
+ * cannot read the newer snapshot. If a start has restored a complete snapshot, the application's code is probably
+ * correct, and the period lasts only as long as the log would have been retained anyway. Once the period ends, it does
+ * not resume in this run, because later snapshots are as reliable as the one that was promoted. Owned by the event
+ * loop.
+ */
+final class SnapshotVerification {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotVerification.class);
+
+    private final int self;
+    private final Retention retention;
+    private boolean isOn;
+    // Whether an earlier start failed to restore a snapshot, and no restore has succeeded since.
+    private boolean failed;
+    private boolean complained; // Whether the warning about that failure was logged.
+    private boolean proved; // Whether the state machine was restored from a snapshot and read all of it.
+    private long begunPosition; // The journal after this position is needed if the unverified snapshot fails.
+    private SnapshotStore.@Nullable Id snapshot; // The newest unverified snapshot.
+
+    /**
+     * Creates an instance.
+     * @param self this node's id
+     * @param retention limits how much of the log is retained
+     * @param isOn false if there is no state to fall back on
+     * @param proved whether a snapshot was restored, and none was discarded since
+     * @param failed whether {@code restore} failed on a snapshot, and none was restored since
+     * @param position the position after which the journal is needed if an unverified snapshot fails
+     */
+    SnapshotVerification(int self, Retention retention, boolean isOn, boolean proved, boolean failed, long position) {
+        this.self = self;
+        this.retention = retention;
+        this.isOn = isOn && retention.unverifiedSnapshotLogBytes() > 0;
+        this.proved = proved;
+        this.failed = failed;
+        this.begunPosition = position;
+    }
+
+    boolean isOn() {
+        return isOn;
+    }
+
+    /** Records a new unverified snapshot. */
+    void begin(SnapshotStore.Id id) {
+        snapshot = id;
+    }
+
+    /** {@return the unverified snapshot that must now be promoted; null if there is none} It is returned only once. */
+    SnapshotStore.@Nullable Id takeSnapshotToPromote() {
+        SnapshotStore.Id over = isOn ? null : snapshot;
+        snapshot = over == null ? snapshot : null;
+        return over;
+    }
+
+    /**
+     * Records that the state machine was restored from a member's snapshot, which needs no further verification.
+     * @param whole whether the state machine read all of the snapshot
+     * @param position the end of the journal
+     */
+    void restored(boolean whole, long position) {
+        snapshot = null;
+        proved = whole;
+        failed &= !whole;
+        begunPosition = position;
+    }
+
+    /**
+     * Records that the state machine's own store covers the journal up to this position, so that part is not needed.
+     */
+    void stored(long position) {
+        begunPosition = position;
+    }
+
+    /** Ends the period because the log alone is incomplete, or because a member needs a snapshot instead of the log. */
+    void end() {
+        isOn = false;
+    }
+
+    /** Ends the period because disk space is low. */
+    void endForLowSpace() {
+        end("disk space is low");
+    }
+
+    /** {@return whether {@code restore} has read a complete snapshot since this node started} */
+    boolean isProved() {
+        return proved;
+    }
+
+    /** Ends the period, unless {@code restore} is known to fail, so that the log under old keys can be deleted. */
+    void endForKeyRotation() {
+        end("a key rotation is being finished");
+    }
+
+    /** Ends the period if too much journal has accumulated after the latest promoted snapshot. */
+    void endIfLong(long position) {
+        long usual = retention.snapshotEveryBytes() + retention.keepBytes();
+        long most = proved ? usual : usual + retention.unverifiedSnapshotLogBytes();
+        if (position - begunPosition > most) {
+            end("more than " + most + " bytes of log have accumulated (Retention.unprovedBytes is "
+                    + retention.unverifiedSnapshotLogBytes() + ")");
+        }
+    }
+
+    /**
+     * If {@code restore} is known to fail, the period continues until a restore succeeds. The disk may fill up and
+     * reject commands, but no commands are lost.
+     */
+    private void end(String why) {
+        if (isOn && failed) {
+            if (!complained) {
+                complained = true;
+                LOG.warn(
+                        "node {} keeps its whole log although {}: `restore` failed at an earlier start, and"
+                                + " has not succeeded since. If you have not done so yet, correct `writeTo` or"
+                                + " `restore`. Then restart the node: as soon as it has restored a snapshot, it"
+                                + " deletes the log that the snapshot covers",
+                        self,
+                        why);
+            }
+            return;
+        }
+        if (isOn && !proved) {
+            LOG.warn(
+                    "node {} now deletes the log that its snapshots cover, although no snapshot has been"
+                            + " restored yet: {}. If `restore` cannot read what `writeTo` writes, that part of the"
+                            + " state is lost. To find out, restart one member while the others run: if it starts,"
+                            + " `restore` works",
+                    self,
+                    why);
+        }
+        isOn = false;
+    }
+}

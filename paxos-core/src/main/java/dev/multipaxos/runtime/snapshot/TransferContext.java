@@ -1,0 +1,31 @@
+package dev.multipaxos.runtime.snapshot;
+
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.wire.peer.ControlMessage;
+import java.util.function.Consumer;
+
+/** The node services that {@link SnapshotSender} and {@link SnapshotReceiver} use. The methods do not block. */
+interface TransferContext {
+
+    /** Sends a message to a member. The message may be lost. */
+    void sendMessage(int to, ControlMessage controlMessage);
+
+    /** Sends a snapshot chunk. Returns false if the transport rejected it, in which case the caller retries shortly. */
+    boolean sendBulk(int to, ControlMessage.SnapshotChunk chunk);
+
+    /**
+     * Requests a snapshot because a member needs one.
+     * @param again whether to take it even if a snapshot of the current state exists, because that one is corrupt
+     */
+    void takeSnapshot(boolean again);
+
+    /**
+     * Restores the state machine from a snapshot. The result is reported to {@link TransferJob#installed} or {@link
+     * TransferJob#notInstalled}.
+     */
+    void install(SnapshotStore.Id id);
+
+    /** Notifies the listener. */
+    void notifyListener(Consumer<NodeListener> event);
+}

@@ -1,0 +1,251 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.Limits;
+import dev.multipaxos.Member;
+import dev.multipaxos.Membership;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Discovers the cluster that a node joins: from the data directory if it was used before, otherwise from the seeds. It
+ * never bootstraps a cluster. Used for one start, before the storage is opened.
+ */
+public final class ClusterJoin {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterJoin.class);
+
+    /** The interval for retrying seeds whose request failed. */
+    private static final long PAUSE_MILLIS = 200;
+
+    private final NodeSettings<?, ?> settings;
+    private final JoinConfig joinConfig;
+
+    private ClusterJoin(NodeSettings<?, ?> settings, JoinConfig joinConfig) {
+        this.settings = settings;
+        this.joinConfig = joinConfig;
+    }
+
+    /**
+     * Completes the settings of a joining node.
+     *
+     * @param settings settings whose {@link JoinConfig} lacks a founding record; a node id of 0 means any free id
+     * @return the completed settings, whose transport may already be running
+     * @throws IOException if no seed responds; nothing was written, and all resources were released
+     */
+    public static <C, R> NodeSettings<C, R> complete(NodeSettings<C, R> settings, JoinConfig joinConfig)
+            throws IOException {
+        Bytes stored = settings.storage().foundingRecord();
+        if (stored == null) {
+            throw new IOException(
+                    settings.storage() + " does not report its founding record, which join(…) needs: it must override"
+                            + " DurableStorage.foundingRecord and node");
+        }
+        try {
+            if (stored.length() > 0) {
+                int node = settings.node() == 0 ? settings.storage().node() : settings.node();
+                return with(settings, node, settings.transport(), joinConfig, stored, List.of());
+            }
+            return new ClusterJoin(settings, joinConfig).ask(settings);
+        } catch (WireException e) {
+            throw new IOException(
+                    "the founding record cannot be read: " + e.getMessage() + ". Start a later version", e);
+        }
+    }
+
+    private <C, R> NodeSettings<C, R> ask(NodeSettings<C, R> raw) throws IOException {
+        EarlyTransport transport =
+                new EarlyTransport(raw.transport(), raw.bind(), raw.limits().frameBytes());
+        try {
+            ClientMessage.Description cluster = ask(transport);
+            int node = raw.node() == 0 ? free(cluster) : raw.node();
+            Register register = cluster.register();
+            if (register.named().containsAll(node, node)) {
+                throw new IOException("node id " + node + " is taken: "
+                        + (register.isMember(node)
+                                ? "it belongs to a member with another data directory, and this directory is empty"
+                                : "it belonged to a removed node, and ids are never reused")
+                        + ". Use " + free(cluster) + ", or omit the id: join(\"" + joinConfig.address() + "\", …)");
+            }
+            LOG.info(
+                    "node {} joins cluster {}",
+                    node,
+                    Long.toHexString(BootstrapConfigCodec.clusterId(cluster.foundingRecord())));
+            return with(raw, node, transport, joinConfig, cluster.foundingRecord(), cluster.contacts());
+        } catch (Throwable failure) {
+            transport.close();
+            throw failure;
+        }
+    }
+
+    /** Returns an id that no current or former member and no known node has. */
+    private static int free(ClientMessage.Description cluster) {
+        Register register = cluster.register();
+        long highest = register.named().last(register.named().count() - 1);
+        for (Contact contact : cluster.contacts()) {
+            highest = Math.max(highest, contact.node());
+        }
+        return (int) highest + 1;
+    }
+
+    /** Queries all seeds in parallel until the call timeout, so that an unresponsive seed does not delay the others. */
+    private ClientMessage.Description ask(Transport transport) throws IOException {
+        long deadline = System.nanoTime() + settings.timing().callDeadline().toNanos();
+        SeedRequests seedRequests = new SeedRequests();
+        while (true) {
+            for (String seed : joinConfig.seeds()) {
+                if (seedRequests.open.add(seed)) {
+                    transport.ask(seed, clientHello(settings.group(), 0), describeRequest(), seedRequests.to(seed));
+                }
+            }
+            try {
+                return seedRequests.described.get(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (TimeoutException e) {
+                if (System.nanoTime() - deadline >= 0) {
+                    throw new IOException("no seed returned the member list: " + seedRequests.errors()
+                            + ". Specify the addresses of running members; to bootstrap a new cluster, use"
+                            + " member(…) instead of join(…)");
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IOException("the start was interrupted while querying the seeds for the member list", e);
+            } catch (ExecutionException e) {
+                throw new IllegalStateException("the seed query unexpectedly completed with an exception", e);
+            }
+        }
+    }
+
+    /** The requests to the seeds. The transport reports their results on any thread. */
+    private final class SeedRequests {
+        final CompletableFuture<ClientMessage.Description> described = new CompletableFuture<>();
+        final Set<String> open = ConcurrentHashMap.newKeySet();
+        private final Map<String, String> errors = new ConcurrentHashMap<>(); // the last error of each seed
+
+        Transport.Answer to(String seed) {
+            return new Transport.Answer() {
+                @Override
+                public void answered(Bytes frame) {
+                    try {
+                        if (ClientCodec.decode(frame) instanceof ClientMessage.Description answer) {
+                            described.complete(answer);
+                        } else {
+                            failed(seed + " sent an unexpected response");
+                        }
+                    } catch (WireException e) {
+                        failed(seed + " sent a response that cannot be decoded: " + e.getMessage());
+                    }
+                }
+
+                @Override
+                public void failed(String why) {
+                    errors.put(seed, why);
+                    open.remove(seed);
+                }
+            };
+        }
+
+        String errors() {
+            return joinConfig.seeds().stream()
+                    .map(seed -> errors.getOrDefault(seed, seed + " does not respond"))
+                    .collect(Collectors.joining("; "));
+        }
+    }
+
+    /** {@return the handshake of a client that requests the members} A cluster id of 0 matches any cluster. */
+    public static Bytes clientHello(int group, long cluster) {
+        return HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, cluster, group));
+    }
+
+    /** {@return the request for a node's identity and the members of its cluster} */
+    static Bytes describeRequest() {
+        return ClientCodec.head(new ClientMessage.Describe(1));
+    }
+
+    private static <C, R> NodeSettings<C, R> with(
+            NodeSettings<C, R> raw,
+            int node,
+            Transport transport,
+            JoinConfig joinConfig,
+            Bytes foundingRecord,
+            List<Contact> contacts)
+            throws WireException {
+        BootstrapConfig founding = BootstrapConfigCodec.decode(foundingRecord);
+        Membership founders = Membership.of(founding.members().stream()
+                .map(founder -> new Member(founder.node(), founder.address(), founder.zone()))
+                .toList());
+        Limits limits = raw.limits()
+                .withAlpha(founding.alpha())
+                .withValueBytes(Math.max(raw.limits().valueBytes(), founding.valueBytesMax()))
+                .withFrameBytes(Math.max(raw.limits().frameBytes(), founding.frameBytesMax()));
+        return new NodeSettings<>(
+                node,
+                raw.group(),
+                founding.quorumSystem().equals("majority")
+                        ? founders
+                        : founders.withQuorums(founding.phase1(), founding.phase2()),
+                raw.bind(),
+                raw.storage(),
+                transport,
+                raw.timing(),
+                limits,
+                raw.retention(),
+                raw.version(),
+                raw.forcesOnLoop(),
+                raw.forgetsRefusal(),
+                raw.listener(),
+                raw.stateMachine(),
+                raw.commands(),
+                raw.answers(),
+                new JoinConfig(joinConfig.address(), foundingRecord, contacts, joinConfig.seeds(), joinConfig.zone()),
+                raw.priority());
+    }
+
+    /**
+     * Requests a description of the cluster from the node at an address, regardless of which cluster that node belongs
+     * to.
+     * @param done receives the response, or null if the request failed, on a thread of the transport
+     */
+    public static void describe(
+            Transport transport, int group, String address, Consumer<ClientMessage.@Nullable Description> done) {
+        transport.ask(address, clientHello(group, 0), describeRequest(), new Transport.Answer() {
+            @Override
+            public void answered(Bytes frame) {
+                try {
+                    done.accept(
+                            ClientCodec.decode(frame) instanceof ClientMessage.Description response ? response : null);
+                } catch (WireException e) {
+                    failed(String.valueOf(e.getMessage()));
+                }
+            }
+
+            @Override
+            public void failed(String why) {
+                LOG.debug("the request for the members at {} failed: {}", address, why);
+                done.accept(null);
+            }
+        });
+    }
+}

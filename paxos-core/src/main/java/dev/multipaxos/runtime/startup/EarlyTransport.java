@@ -1,0 +1,170 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Caller;
+import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.spi.Transport;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transport that starts before its node, because a joining node must query the seeds before it can open its storage.
+ * Incoming connections are refused until the node has started.
+ */
+public final class EarlyTransport implements Transport {
+
+    private final Transport transport;
+    private final int port;
+    private final DeferredReceiver deferredReceiver;
+
+    /**
+     * Starts the underlying transport.
+     * @throws IOException if {@link Transport#start} fails; the caller then need not close the transport
+     */
+    EarlyTransport(Transport transport, String bind, int frameBytesMax) throws IOException {
+        this.transport = transport;
+        this.deferredReceiver = new DeferredReceiver(bind);
+        this.port = transport.start(bind, frameBytesMax, deferredReceiver);
+    }
+
+    @Override
+    public int start(String bind, int frameBytesMax, Receiver receiver) {
+        deferredReceiver.receiver = receiver;
+        return port;
+    }
+
+    @Override
+    public void connect(int node, String address) {
+        transport.connect(node, address);
+    }
+
+    @Override
+    public void disconnect(int node) {
+        transport.disconnect(node);
+    }
+
+    @Override
+    public void ask(String address, Bytes hello, Bytes question, Answer answer) {
+        transport.ask(address, hello, question, answer);
+    }
+
+    @Override
+    public boolean send(int node, Bytes head, Bytes body) {
+        return transport.send(node, head, body);
+    }
+
+    @Override
+    public boolean sendBulk(int node, Bytes head, Bytes body) {
+        return transport.sendBulk(node, head, body);
+    }
+
+    @Override
+    public boolean sendToClient(long connection, Bytes head, Bytes body) {
+        return transport.sendToClient(connection, head, body);
+    }
+
+    @Override
+    public void closeClient(long connection) {
+        transport.closeClient(connection);
+    }
+
+    @Override
+    public void flush() {
+        transport.flush();
+    }
+
+    @Override
+    public CertificateStatus certificateStatus() {
+        return transport.certificateStatus();
+    }
+
+    @Override
+    public @Nullable Host host() {
+        return transport.host();
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+    }
+
+    @Override
+    public String toString() {
+        return transport.toString();
+    }
+
+    /** Refuses connections until the node has started, and then forwards all events to the node. */
+    private static final class DeferredReceiver implements Receiver {
+        private final String bind;
+        private volatile @Nullable Receiver receiver;
+
+        DeferredReceiver(String bind) {
+            this.bind = bind;
+        }
+
+        private Receiver receiver() {
+            Receiver now = receiver;
+            if (now == null) {
+                throw new IllegalStateException("no connection has been accepted yet");
+            }
+            return now;
+        }
+
+        @Override
+        public Bytes hello(int node) {
+            Receiver now = receiver;
+            return now == null ? Bytes.EMPTY : now.hello(node);
+        }
+
+        @Override
+        public Verdict onHello(int dialled, String remote, Bytes hello) {
+            Receiver now = receiver;
+            return now == null
+                    ? Verdict.refused("the node at " + bind + " is starting; try again")
+                    : now.onHello(dialled, remote, hello);
+        }
+
+        @Override
+        public void onPeer(int node, Bytes frame) {
+            receiver().onPeer(node, frame);
+        }
+
+        @Override
+        public void onBulk(int node, Bytes frame) {
+            receiver().onBulk(node, frame);
+        }
+
+        @Override
+        public void onClient(long connection, Bytes frame) {
+            receiver().onClient(connection, frame);
+        }
+
+        @Override
+        public void onClient(long connection, Caller caller, Bytes frame) {
+            receiver().onClient(connection, caller, frame);
+        }
+
+        @Override
+        public void onBurstEnd() {
+            Receiver now = receiver;
+            if (now != null) {
+                now.onBurstEnd();
+            }
+        }
+
+        @Override
+        public void onClientClosed(long connection) {
+            receiver().onClientClosed(connection);
+        }
+
+        @Override
+        public void onPeerConnected(int node) {
+            receiver().onPeerConnected(node);
+        }
+
+        @Override
+        public void onPeerDisconnected(int node) {
+            receiver().onPeerDisconnected(node);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Replay;
+import dev.multipaxos.runtime.journal.JournalMetadata;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.RestartPoint;
+import dev.multipaxos.wire.stored.RuntimeRecord;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the journal at startup. Protocol records are passed to the core, and the others are collected here. */
+final class JournalAtStart implements DurableStorage.RecordVisitor {
+
+    private final long beginSlot;
+    private final Replay replay;
+    private final @Nullable StorageException refusal;
+    private final boolean restored;
+    private final StoreCheck store;
+    private final JournalMetadata journalMetadata = new JournalMetadata();
+    private long bytes; // the size of the records after beginSlot
+    private long damagedUpTo = -1;
+    private @Nullable RestartPoint restartPoint;
+    private boolean voted; // an unconfirmed node writes no protocol records, but earlier versions did
+
+    /**
+     * Creates the visitor.
+     *
+     * @param beginSlot the last slot whose effects the state machine holds
+     * @param replay receives the protocol records
+     * @param refusal thrown at the first protocol record; null if the storage belongs to this cluster
+     * @param restored whether the journal begins with another cluster's chosen values, which are not votes of this
+     *     storage
+     * @param store compares the records with the state machine's own store
+     */
+    JournalAtStart(
+            long beginSlot, Replay replay, @Nullable StorageException refusal, boolean restored, StoreCheck store) {
+        this.store = store;
+        this.beginSlot = beginSlot;
+        this.replay = replay;
+        this.refusal = refusal;
+        this.restored = restored;
+    }
+
+    @Override
+    public void damaged(int group, long slotFrom, long slotTo, long promisedRound, int promisedNode) {
+        Ballot promised = promisedRound == 0 ? Ballot.ZERO : new Ballot(promisedRound, promisedNode);
+        store.damaged();
+        restartPoint = null; // a later restart point may be among the lost records
+        damagedUpTo = Math.max(damagedUpTo, slotTo);
+        voted |= slotTo > 0; // the confirmation may be among the lost records
+        journalMetadata.note(new Record.Promised(promised));
+        replay.damaged(slotFrom, slotTo, promised);
+    }
+
+    @Override
+    public void record(int group, int kind, long slotFrom, long slotTo, Bytes body)
+            throws WireException, StorageException {
+        if (slotTo > beginSlot) {
+            bytes += body.length();
+        }
+        if (RecordCodec.isRuntimes(kind)) {
+            RuntimeRecord record = RecordCodec.decodeRuntimes(kind, body);
+            journalMetadata.note(record);
+            if (record instanceof PeerStorageRecord peer) {
+                restartPoint = peer.ownRestartPoint();
+            }
+        } else {
+            if (refusal != null) {
+                throw refusal; // thrown before any command is executed
+            }
+            Record record = RecordCodec.decode(kind, body);
+            store.check(record);
+            voted |= !(record instanceof Record.Installed) && !(restored && isChoice(record));
+            journalMetadata.note(record);
+            replay.record(record);
+        }
+    }
+
+    private static boolean isChoice(Record record) {
+        return record instanceof Record.Chosen || record instanceof Record.ChosenUpTo;
+    }
+
+    /** {@return the journal state that belongs to no slot} */
+    JournalMetadata journalMetadata() {
+        return journalMetadata;
+    }
+
+    /** {@return the last restart point; null if there is none, or if a later peer record has superseded it} */
+    @Nullable
+    RestartPoint restartPoint() {
+        return restartPoint;
+    }
+
+    /** {@return the approximate size of the records after the state machine's initial slot} */
+    long bytes() {
+        return bytes;
+    }
+
+    /** {@return the last slot with lost records; 0 if they affected no slot, negative if no record was lost} */
+    long damagedUpTo() {
+        return damagedUpTo;
+    }
+
+    /** {@return whether this storage has voted, may have voted, was allowed to vote, or holds its cluster's history} */
+    boolean hasVoted() {
+        return restored
+                || voted
+                || damagedUpTo >= 0
+                || journalMetadata.isConfirmed()
+                || journalMetadata.installed() > 0;
+    }
+
+    /** {@return whether this storage may vote without confirmation from the other initial members} */
+    boolean isConfirmed() {
+        return voted || journalMetadata.isConfirmed();
+    }
+}

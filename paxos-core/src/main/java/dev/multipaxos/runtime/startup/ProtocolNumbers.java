@@ -1,0 +1,72 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.Limits;
+import dev.multipaxos.Timing;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Parameters;
+import dev.multipaxos.core.Quorums;
+import dev.multipaxos.core.Voter;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.FeatureLevels;
+
+/** Derives the protocol parameters from the founding record and a node's settings. */
+public final class ProtocolNumbers {
+
+    /** The size of the chunks in which promises and catch-up responses are sent. */
+    public static final int CHUNK_BYTES = 256 << 10;
+
+    /** The maximum size of a frame apart from its values. */
+    public static final int FRAME_OVERHEAD_BYTES = 4_096;
+
+    private ProtocolNumbers() {}
+
+    /** {@return the initial configuration} */
+    public static Configuration configuration(BootstrapConfig founding) {
+        return new Configuration(
+                new Quorums(founding.voters(), founding.phase1(), founding.phase2()),
+                founding.members().stream()
+                        .map(founder -> new Voter(founder.node(), 0, founder.zone()))
+                        .toList());
+    }
+
+    /**
+     * {@return the size at which a batch is closed}
+     *
+     * @param frameBytes the largest frame that every member accepts; this node may be configured with a larger one
+     */
+    public static int batchBytes(Limits limits, int frameBytes) {
+        return Math.min(limits.batchBytes(), frameBytes - FRAME_OVERHEAD_BYTES);
+    }
+
+    /**
+     * Computes the parameters of a replica.
+     *
+     * @param agreed the levels that all members support
+     */
+    public static Parameters parameters(NodeSettings<?, ?> settings, NodeIdentity identity, FeatureLevels agreed) {
+        Limits limits = settings.limits();
+        Timing timing = settings.timing();
+        // A chunk ends with the value that fills it. The chunk including that value must fit into a frame, both now and
+        // after the limits are raised.
+        int most = Math.min(
+                chunkCapacity(limits.frameBytes(), limits.valueBytes(), limits),
+                chunkCapacity(identity.frameBytes(agreed), identity.valueBytes(agreed), limits));
+        return new Parameters(
+                limits.alpha(),
+                limits.ring(),
+                timing.heartbeatTicks(),
+                timing.electionTicks(),
+                identity.cluster() | 1,
+                Math.max(1, Math.min(CHUNK_BYTES, most)),
+                limits.inFlightBytes(),
+                limits.retainedBytes(),
+                timing.lease().toNanos(),
+                timing.leaseUse().toNanos());
+    }
+
+    private static int chunkCapacity(int frameBytes, int valueBytes, Limits limits) {
+        return frameBytes - Math.max(valueBytes, limits.batchBytes()) - FRAME_OVERHEAD_BYTES;
+    }
+}

@@ -1,0 +1,154 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.wire.client.ClientMessage.Description;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Checks that the seeds of a joining node belong to the cluster in its data directory. A node that is not a member
+ * stops if its seeds lead only to another cluster, and takes no part in the protocol while the first requests are
+ * pending. A member only logs a warning, because its cluster may need it.
+ *
+ * <p>The only member of a cluster waits for the first requests too. It needs no peer to acknowledge a command, so only
+ * a seed can reveal in time that its directory is a copy from before the cluster grew.
+ *
+ * <p>Owned by the event loop. Responses arrive on the transport's threads.
+ */
+public final class SeedCheck {
+    private static final Logger LOG = NodeLog.of(SeedCheck.class);
+
+    /** The timeout of a round of requests, and the interval between rounds. */
+    private static final long ROUND_NANOS = 2_000_000_000;
+
+    private final NodeSettings<?, ?> settings;
+    private final NodeIdentity identity;
+    private final LongSupplier instanceId;
+    private final List<String> seeds;
+    private final Set<String> awaited = ConcurrentHashMap.newKeySet();
+    // maps each seed of another cluster to a description
+    private final Map<String, String> foreign = new ConcurrentSkipListMap<>();
+    private final long soleMemberTop; // the highest slot known at startup; -1 unless this node is the only member
+    private volatile @Nullable String outdated;
+    private volatile boolean confirmed;
+    private boolean pending;
+    private boolean hasAsked;
+    private long askedNanos;
+
+    public SeedCheck(NodeSettings<?, ?> settings, NodeIdentity identity, LongSupplier instanceId, Replica replica) {
+        JoinConfig joinConfig = settings.joinConfig();
+        this.settings = settings;
+        this.identity = identity;
+        this.instanceId = instanceId;
+        this.seeds = joinConfig == null
+                ? List.of()
+                : joinConfig.seeds().stream()
+                        .filter(seed -> !seed.equals(joinConfig.address()))
+                        .toList();
+        this.confirmed = seeds.isEmpty() || identity.bootCount() == 1; // a seed has just supplied the cluster
+        boolean isAlone = replica.register().isOnly(identity.node());
+        this.soleMemberTop = isAlone ? Math.max(replica.top(), replica.chosenUpTo()) : -1;
+        this.pending =
+                !confirmed && mayStop() && (isAlone || !replica.register().isMember(identity.node()));
+    }
+
+    /** A host can hold replicas without being a member of the catalog. */
+    private boolean mayStop() {
+        return identity.group() != BootstrapConfig.CATALOG;
+    }
+
+    /** {@return whether the node must stay out of the protocol because the first round of requests has not ended} */
+    public boolean isPending() {
+        return pending && (!confirmed || soleMemberTop >= 0);
+    }
+
+    /** {@return whether the node is the only member, and must not elect itself or serve reads yet} */
+    public boolean holdsSoleMember() {
+        return pending && soleMemberTop >= 0;
+    }
+
+    /**
+     * Sends requests when they are due, and evaluates the responses.
+     *
+     * @throws StorageRefused if the node is not a member and its seeds lead only to another cluster, or if it runs on
+     *     an old copy of the only member's directory
+     */
+    public void sweep(boolean isMember, long nowNanos) {
+        boolean isDue = !hasAsked || nowNanos - askedNanos >= ROUND_NANOS;
+        // read first, because a response is evaluated before its seed is removed
+        boolean isComplete = awaited.isEmpty();
+        String reason = outdated;
+        if (reason != null) {
+            throw new StorageRefused(StorageRefused.Reason.OLD_COPY, reason);
+        }
+        if (hasAsked && (isDue || isComplete)) {
+            pending = false;
+            if (!confirmed && !isMember && mayStop() && !foreign.isEmpty()) {
+                throw new StorageRefused(
+                        StorageRefused.Reason.LOST_MEMORY,
+                        "node " + identity.node() + " stops: "
+                                + foreign.values().iterator().next()
+                                + ". Correct the seeds of join(…), or start the node with an empty directory and a new id to"
+                                + " join the cluster that the seeds belong to");
+            }
+        }
+        if (isDue && (!hasAsked || (!confirmed && !isMember && mayStop()))) {
+            hasAsked = true;
+            askedNanos = nowNanos;
+            seeds.stream().filter(awaited::add).forEach(this::ask);
+        }
+    }
+
+    private void ask(String seed) {
+        ClusterJoin.describe(settings.transport(), identity.group(), seed, response -> {
+            if (response != null) {
+                judge(seed, response);
+            }
+            awaited.remove(seed);
+        });
+    }
+
+    private void judge(String seed, Description response) {
+        long cluster = BootstrapConfigCodec.clusterId(response.foundingRecord());
+        long own = instanceId.getAsLong();
+        if (cluster == identity.cluster() && !InstanceId.differ(response.instanceId(), own)) {
+            if (soleMemberTop >= 0 && response.version() > soleMemberTop) { // this node must have voted for that change
+                outdated = "the directory of node " + identity.node() + " is an old copy: it ends at slot "
+                        + soleMemberTop + " with this node as the only member, but node " + response.node() + " at "
+                        + seed + " knows of a membership change in slot " + response.version()
+                        + ". Start the node with the original directory. If that is lost, replace this member";
+            }
+            // Only another member is proof. A non-member may have been given the same wrong seed.
+            if (response.node() != identity.node() && response.register().isMember(response.node())) {
+                confirmed = true;
+            }
+            return;
+        }
+        boolean isAlike = cluster == identity.cluster();
+        String problem = "the seed at " + seed + " is node " + response.node() + " of cluster "
+                + Long.toHexString(cluster) + (isAlike ? ", instance " + Long.toHexString(response.instanceId()) : "")
+                + ", but " + settings.storage() + " holds data of cluster " + Long.toHexString(identity.cluster())
+                + (isAlike ? ", instance " + Long.toHexString(own) : "");
+        if (foreign.put(seed, problem) == null) {
+            LOG.warn(
+                    "node {}: {}. To join the cluster at that address, start the node with an empty"
+                            + " directory and a new id",
+                    identity.node(),
+                    problem);
+        }
+    }
+}

@@ -1,0 +1,197 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.BootstrapConfig;
+import java.io.UncheckedIOException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Restores the state machine from the newest usable snapshot, unless its own store is more recent. Used for one start,
+ * before the replay.
+ */
+final class StateRestorer {
+    private static final Logger LOG = NodeLog.of(StateRestorer.class);
+
+    private final NodeSettings<?, ?> settings;
+    private final Execution<?, ?> execution;
+    private final long trimmedUpTo;
+    private final SnapshotStore store;
+    private final SnapshotRestorer reader;
+
+    /**
+     * Creates a restorer.
+     *
+     * @param settings the node's settings, with an open storage
+     * @param founding the storage's bootstrap configuration
+     * @param execution the state to restore
+     * @param trimmedUpTo the slot up to which the log alone cannot rebuild the state
+     */
+    StateRestorer(NodeSettings<?, ?> settings, BootstrapConfig founding, Execution<?, ?> execution, long trimmedUpTo) {
+        this.settings = settings;
+        this.execution = execution;
+        this.trimmedUpTo = trimmedUpTo;
+        this.store = settings.storage().snapshots();
+        this.reader = new SnapshotRestorer(store, founding, execution);
+    }
+
+    /**
+     * Restores the state machine.
+     *
+     * @param opened the result of opening the state machine's own store; 0 if it has none
+     * @return the resulting position of the state machine
+     * @throws StorageException if no snapshot, log or other member can supply the required state
+     */
+    StateAtStart restore(long opened) throws StorageException {
+        long held = Math.max(0, opened);
+        try {
+            if (execution.isDurable() && held >= trimmedUpTo) {
+                return new StateAtStart(held, Snapshots.View.NONE); // its snapshots are only for other members
+            }
+            Snapshots.View tried = tryOut(held);
+            if (tried != null) {
+                return new StateAtStart(tried.slot(), tried);
+            }
+            Snapshots.View restored = restoreNewest(held);
+            if (restored != null) {
+                checkAllWasRead(restored.slot());
+                if (restored.slot() < trimmedUpTo) {
+                    // The previous run received the snapshot while rebuilding, and stopped before it finished.
+                    LOG.warn(
+                            "node {}: its snapshot ends at slot {}, but its log begins after slot {}; it"
+                                    + " fetches the missing slots from the other members",
+                            settings.node(),
+                            restored.slot(),
+                            trimmedUpTo);
+                }
+                return new StateAtStart(restored.slot(), restored);
+            }
+        } catch (UncheckedIOException e) { // the state machine is partly restored
+            throw new StorageException(
+                    StorageException.Code.IO_FAILED, "node " + settings.node() + ": " + e.getMessage(), e);
+        } catch (StorageException e) {
+            if (!isUnusable(e)) {
+                throw e;
+            }
+            checkAllWasRead(held);
+            LOG.warn(
+                    "node {}: its snapshot cannot be used; {}",
+                    settings.node(),
+                    held < trimmedUpTo
+                            ? "the state up to slot " + trimmedUpTo + " must come from the other members"
+                            : "the log reaches back to slot " + (held + 1) + " and is executed from there",
+                    e);
+            return new StateAtStart(held, Snapshots.View.NONE);
+        }
+        SnapshotStore.Id id = store.latest(settings.group());
+        if (held < trimmedUpTo && opened == DurableStateMachine.LOST) {
+            LOG.warn(
+                    "node {}: the state machine's own store is lost; the state up to slot {} must come from"
+                            + " the other members",
+                    settings.node(),
+                    trimmedUpTo);
+        } else if (held < trimmedUpTo) {
+            throw new StorageException(
+                    StorageException.Code.MISSING_FILE,
+                    "the log of group " + settings.group() + " was trimmed up to slot " + trimmedUpTo
+                            + ", but the newest snapshot in the storage of node " + settings.node() + " "
+                            + (id == null ? "is gone" : "ends at slot " + id.slot())
+                            + ": a snapshot file or the state machine's own store was removed or replaced by an older"
+                            + " one. Put it back. If it is lost, this member is lost too; the others continue as long"
+                            + " as they are a majority",
+                    null);
+        }
+        return new StateAtStart(held, Snapshots.View.NONE);
+    }
+
+    /**
+     * Restores the unverified snapshot, if there is one. It is promoted if the state machine reads all of it; otherwise
+     * {@link Snapshots} decides what to do with it.
+     *
+     * @return the snapshot; null if none is usable, in which case the previous snapshot and the log hold the whole
+     *     state
+     */
+    private Snapshots.@Nullable View tryOut(long held) throws StorageException {
+        int group = settings.group();
+        SnapshotStore.Id id = store.onTrial(group);
+        if (id == null || id.slot() <= held) {
+            return null;
+        }
+        Snapshots.View tried;
+        try {
+            tried = Snapshots.View.of(reader.tryOut(
+                    id, () -> trimmedUpTo <= Math.max(held, SnapshotRestorer.soundUpTo(store, group))));
+        } catch (StorageException e) {
+            LOG.warn("the snapshot of slot {} cannot be used, and the log is executed instead", id.slot(), e);
+            return null;
+        }
+        if (tried.unreadBytes() == 0) {
+            reader.settle(id);
+        }
+        return tried;
+    }
+
+    /**
+     * Restores the newest intact snapshot that is ahead of the state machine.
+     *
+     * @return the snapshot; null if none is ahead
+     * @throws StorageException {@code DAMAGED} if some are ahead but none of them is intact; {@code IO_FAILED} if the
+     *     newest cannot be read
+     */
+    private Snapshots.@Nullable View restoreNewest(long held) throws StorageException {
+        SnapshotStore.Id id = store.latest(settings.group());
+        if (id == null || id.slot() <= held) {
+            return null;
+        }
+        try {
+            return Snapshots.View.of(reader.restore(id));
+        } catch (StorageException e) {
+            if (!isUnusable(e) || id.equals(store.latest(settings.group()))) {
+                throw e;
+            }
+            LOG.warn("the snapshot of slot {} cannot be used; trying an older one", id.slot(), e);
+            Snapshots.View older = restoreNewest(held);
+            if (older == null) {
+                throw e;
+            }
+            return older;
+        }
+    }
+
+    /**
+     * Fails the start if a snapshot that was unreadable has become readable. The only member cannot fetch the state
+     * from a peer, but its next start may be able to read the snapshot.
+     * @throws StorageException {@code IO_FAILED} if there is such a snapshot, and the restored state ends before the
+     *     log begins
+     */
+    private void checkAllWasRead(long restored) throws StorageException {
+        boolean alone = execution.members().now().isOnly(settings.node());
+        if (!alone || restored >= trimmedUpTo) {
+            return;
+        }
+        SnapshotStore.Id id = store.readAgain(settings.group());
+        if (id != null) {
+            throw new StorageException(
+                    StorageException.Code.IO_FAILED,
+                    "the snapshot of slot " + id.slot() + " could not be read at first, and now it can be: start node "
+                            + settings.node() + " again",
+                    null);
+        }
+    }
+
+    /** {@return whether a snapshot is corrupt or currently unreadable, so that the node must use another source} */
+    private static boolean isUnusable(StorageException e) {
+        return e.code() == StorageException.Code.DAMAGED || isUnread(e);
+    }
+
+    private static boolean isUnread(StorageException e) {
+        return e.code() == StorageException.Code.IO_FAILED;
+    }
+}

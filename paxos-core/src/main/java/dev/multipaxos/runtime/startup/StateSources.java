@@ -1,0 +1,82 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.wire.Contact;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Decides which peers this node accepts log entries, snapshots and claims of progress from. Any process that knows the
+ * cluster's address can connect as a joining node, with any state, so only members and the leader qualify.
+ *
+ * <p>There is one exception. A node that missed membership changes may reach none of the members that it knows, and
+ * then it can only learn of the changes from a node that it does not know as a member. It accepts such a peer if the
+ * peer has verified its own store, or has none. Owned by the event loop.
+ */
+public final class StateSources {
+
+    private final int self;
+    private final Replica replica;
+    private final Handshake handshake;
+    private final AddressBook addresses;
+    private final Supplier<Set<Integer>> connected;
+
+    public StateSources(
+            int self, Replica replica, Handshake handshake, AddressBook addresses, Supplier<Set<Integer>> connected) {
+        this.self = self;
+        this.replica = replica;
+        this.handshake = handshake;
+        this.addresses = addresses;
+        this.connected = connected;
+    }
+
+    /** {@return whether the message may reach the protocol} */
+    public boolean admits(int from, Message message) {
+        return isTrusted(from)
+                || (!(message instanceof Message.CatchUpReply) && claimedProgress(message) <= replica.knownUpTo());
+    }
+
+    /** {@return whether the peer may supply state} */
+    public boolean isTrusted(int peer) {
+        return replica.register().isMember(peer)
+                || peer == replica.leader()
+                || (replica.leader() == 0 && hasVerifiedState(peer) && !reachesQuorum());
+    }
+
+    private boolean hasVerifiedState(int peer) {
+        return handshake.hasVerifiedState(peer) || addresses.kind(peer) == Contact.Kind.WITNESS;
+    }
+
+    private boolean reachesQuorum() {
+        Configuration former = replica.register().former();
+        return reachesQuorum(replica.register().members()) && (former == null || reachesQuorum(former));
+    }
+
+    private boolean reachesQuorum(Configuration members) {
+        long reached = members.bit(self);
+        for (int peer : connected.get()) {
+            reached |= members.bit(peer);
+        }
+        return members.isPhase1Quorum(reached);
+    }
+
+    /** Accepts and heartbeats are not listed: only a node that a quorum has elected sends them. */
+    private static long claimedProgress(Message message) {
+        if (message instanceof Message.PreVote request) {
+            return request.chosenUpTo();
+        } else if (message instanceof Message.PreVoteReply reply) {
+            return reply.chosenUpTo();
+        } else if (message instanceof Message.Promise promise) {
+            return Math.max(promise.chosenUpTo(), promise.clearedUpTo());
+        } else if (message instanceof Message.Accepted vote) {
+            return vote.chosenUpTo();
+        } else if (message instanceof Message.HeartbeatAck ack) {
+            return ack.chosenUpTo();
+        }
+        return message instanceof Message.Holds holds ? holds.upTo() : 0;
+    }
+}

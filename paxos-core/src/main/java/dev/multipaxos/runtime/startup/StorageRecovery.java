@@ -1,0 +1,404 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Durable;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Replay;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.ResultSink;
+import dev.multipaxos.runtime.execution.SlotExecution;
+import dev.multipaxos.runtime.execution.Stateless;
+import dev.multipaxos.runtime.journal.JournalMetadata;
+import dev.multipaxos.runtime.journal.RecordAppender;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.peer.BootstrapCheck;
+import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.snapshot.InitialSnapshotState;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RestartPoint;
+import java.io.IOException;
+import java.util.Iterator;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+
+/**
+ * Recovers a node's state from its storage: restores a snapshot, executes the chosen slots after it, and keeps the rest
+ * of the journal as the acceptor's state. Used for one start, on the starting thread.
+ */
+public final class StorageRecovery {
+    private static final Logger LOG = NodeLog.of(StorageRecovery.class);
+
+    private final NodeSettings<?, ?> settings;
+    private final DurableStorage storage;
+    private final BootstrapCheck founded;
+    private final Execution<?, ?> execution;
+    private final SlotExecution slots;
+    private final AtomicBoolean executed;
+    private final RecordAppender records;
+    private boolean importPending; // the store holds existing data, and has yet to store slot 1
+
+    /**
+     * Creates the recovery.
+     *
+     * @param settings the node's settings, with an open storage
+     * @param founded the storage's bootstrap configuration
+     * @param execution the state to restore from a snapshot
+     * @param slots executes the slots after the snapshot
+     * @param executed set as soon as the state machine may have been modified
+     */
+    public StorageRecovery(
+            NodeSettings<?, ?> settings,
+            BootstrapCheck founded,
+            Execution<?, ?> execution,
+            SlotExecution slots,
+            AtomicBoolean executed) {
+        this.settings = settings;
+        this.storage = settings.storage();
+        this.founded = founded;
+        this.execution = execution;
+        this.slots = slots;
+        this.executed = executed;
+        this.records = new RecordAppender(storage, settings.group());
+    }
+
+    /**
+     * Runs the recovery.
+     *
+     * @param opened the identity of the storage
+     * @throws StorageException if the storage cannot be read, or has voted in a cluster with another bootstrap
+     *     configuration; in that case nothing was executed
+     */
+    public RecoveredState recover(DurableStorage.Identity opened, TimeSource time) throws StorageException {
+        long begun = System.nanoTime();
+        checkRequired();
+        long trimmedUpTo = storage.trimmedUpTo(settings.group());
+        boolean other = !founded.matchesConfigured() && !founded.raisesLimits();
+        if (other && (trimmedUpTo > 0 || hasSnapshot())) {
+            throw founded.refusal(settings.node());
+        }
+        executed.set(true); // opening the store or restoring a snapshot may fail half-way
+        long stored = openStore();
+        StoreCheck store = new StoreCheck(settings, founded, opened.storageId(), execution, stored);
+        execution.identity().bindTo(opened.storageId(), founded.cluster());
+        importPending = store.importsData();
+        StateAtStart begin = restore(importPending ? store.slot() : stored, trimmedUpTo);
+        Replay replay =
+                new Replay(begin.slot(), trimmedUpTo, execution.members().now(), this::execute);
+        BootstrapConfig.Origin origin = founded.record().origin();
+        JournalAtStart journal = new JournalAtStart(
+                begin.slot(), replay, other ? founded.refusal(settings.node()) : null, origin != null, store);
+        storage.replay(journal);
+        store.finish();
+        boolean hasVoted = (begin.slot() > 0 && !store.importsData()) || journal.hasVoted();
+        if (other && hasVoted) {
+            throw founded.refusal(settings.node());
+        }
+        JournalMetadata journalMetadata = journal.journalMetadata();
+        BootstrapCheck bootstrapCheck = hasVoted ? founded : founded.corrected(journalMetadata.pinned());
+        if (!bootstrapCheck.equals(founded)) {
+            foundAnew(bootstrapCheck, journalMetadata);
+            execution.identity().bindTo(opened.storageId(), bootstrapCheck.cluster());
+            execution.members().foundAnew(ProtocolNumbers.configuration(bootstrapCheck.record()));
+        }
+        if (bootstrapCheck.record().quorumSystem().equals(BootstrapConfig.ZONES)) {
+            execution.levels().raise("The bootstrap configuration", FeatureLevels.ZONES);
+        }
+        forgetRefusal();
+        Durable durable = replay.finish();
+        if (origin != null && !journal.isConfirmed() && isFounder(settings.node())) {
+            checkRestored(origin, begin.slot(), durable.executed());
+        }
+        checkRepairable(durable);
+        if (importPending) {
+            recordImport(journalMetadata);
+        }
+        vouchFor(begin.slot(), journalMetadata);
+        long lifeId = lifeId(time);
+        LOG.info(
+                "node {} opened storage {} (boot count {}{}): started after slot {}, executed up to slot"
+                        + " {}, {} entries not yet executed, in {} ms",
+                settings.node(),
+                Long.toHexString(opened.storageId()),
+                opened.bootCount(),
+                opened.formatted() ? ", newly formatted" : "",
+                begin.slot(),
+                durable.executed(),
+                durable.entries().size(),
+                (System.nanoTime() - begun) / 1_000_000);
+        NodeIdentity identity = NodeIdentity.of(
+                        settings.node(),
+                        bootstrapCheck.record(),
+                        bootstrapCheck.encoded(),
+                        opened.storageId(),
+                        opened.bootCount(),
+                        lifeId)
+                .restartedAt(restartPoint(journal, opened, lifeId))
+                .reading(BootstrapCheck.levels(settings, bootstrapCheck.record()))
+                .at(
+                        settings.address(),
+                        settings.priority(),
+                        settings.stateMachine() instanceof Stateless ? Contact.Kind.WITNESS : Contact.Kind.STATE,
+                        settings.zone());
+        checkVotes(durable);
+        InitialSnapshotState initialSnapshotState = new InitialSnapshotState(
+                begin.snapshot(),
+                journal.bytes(),
+                trimmedUpTo,
+                Math.max(trimmedUpTo, durable.base()),
+                journal.damagedUpTo());
+        return new RecoveredState(
+                identity, durable, replay.lost(), journalMetadata, initialSnapshotState, journal.isConfirmed());
+    }
+
+    private boolean isFounder(int node) {
+        return founded.record().members().stream().anyMatch(founder -> founder.node() == node);
+    }
+
+    /**
+     * Checks that a restored initial member that has not voted yet holds exactly the restored history: no less, and no
+     * later slot of the old cluster.
+     */
+    private void checkRestored(BootstrapConfig.Origin origin, long begun, long executed) throws StorageException {
+        if (begun > origin.slot()) {
+            throw new StorageException(
+                    StorageException.Code.FOREIGN,
+                    "the state machine's own store holds slot " + begun + ", but the directory of node "
+                            + settings.node() + " was " + origin.text()
+                            + ": the store belongs to the previous cluster. Start with an empty store; the directory"
+                            + " contains the complete state",
+                    null);
+        } else if (executed < origin.slot()) {
+            throw new StorageException(
+                    StorageException.Code.DAMAGED,
+                    "the directory of node " + settings.node() + " was to be " + origin.text() + ", but ends with slot "
+                            + executed
+                            + ": the restore did not finish, or the disk has lost data. Empty the directory, and"
+                            + " restore it again",
+                    null);
+        }
+    }
+
+    /**
+     * Checks that this version supports the storage, and that no refusal is recorded. Runs before any application state
+     * is accessed, because the state machine's store may also have been written by a later version.
+     */
+    private void checkRequired() throws StorageException {
+        Bytes required = storage.required();
+        try {
+            Requirement requirement = Requirement.decode(required);
+            execution.levels().check("Its storage", requirement.levels());
+            if (!requirement.refusal().isEmpty() && !settings.forgetsRefusal()) {
+                if (requirement.differs()) {
+                    throw new StorageRefused(
+                            StorageRefused.Reason.DIFFERENT_STATE,
+                            requirement.refusal() + " (started with " + storage
+                                    + "). If you know that this node's state is the correct one, start this node once"
+                                    + " with forgetRefusal(true)");
+                }
+                throw new StorageRefused(
+                        StorageRefused.Reason.OLD_COPY,
+                        requirement.refusal() + " (started with " + storage
+                                + "). If the refusal came from a copy of the whole cluster and not from a real"
+                                + " member, stop that copy, and start this node once with forgetRefusal(true)");
+            }
+        } catch (WireException e) {
+            throw new StorageException(
+                    StorageException.Code.UNKNOWN_VERSION,
+                    "the storage was written by a version of the library that this one does not know: " + e.getMessage()
+                            + ". Start that version, or a later one",
+                    e);
+        }
+    }
+
+    /** Clears the recorded refusal, because the operator has overridden it. */
+    private void forgetRefusal() throws StorageException {
+        try {
+            Requirement requirement = Requirement.decode(storage.required());
+            if (!requirement.refusal().isEmpty()) {
+                storage.require(requirement.levels().encode());
+            }
+        } catch (WireException e) {
+            throw new IllegalStateException(
+                    "the storage requirement was decoded earlier, but cannot be decoded now", e);
+        }
+    }
+
+    private boolean hasSnapshot() throws StorageException {
+        SnapshotStore snapshots = storage.snapshots();
+        return snapshots.latest(settings.group()) != null || snapshots.onTrial(settings.group()) != null;
+    }
+
+    private long openStore() throws StorageException {
+        try {
+            return execution.open();
+        } catch (StorageException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new StorageException(
+                    StorageException.Code.IO_FAILED,
+                    "the state machine's own store cannot be opened: " + e.getMessage(),
+                    e);
+        }
+    }
+
+    private StateAtStart restore(long stored, long trimmedUpTo) throws StorageException {
+        StateAtStart begin = new StateRestorer(settings, founded.record(), execution, trimmedUpTo).restore(stored);
+        executed.set(begin.slot() > 0);
+        Thread.interrupted(); // an interrupt left by the application would close the file channels
+        return begin;
+    }
+
+    private void execute(long slot, Value value) {
+        executed.setPlain(true);
+        finishImport();
+        slots.execute(slot, value, ResultSink.NONE);
+        Thread.interrupted(); // a command may have left the interrupt flag set
+    }
+
+    /**
+     * Records that the store covers slot 1, as a snapshot would. No journal has a value for that slot, so no node can
+     * rebuild its state from the log alone and miss the data.
+     */
+    private void recordImport(JournalMetadata journalMetadata) throws StorageException {
+        if (journalMetadata.installed() == 0) {
+            recordInstalled(1, journalMetadata);
+            storage.sync();
+        }
+        finishImport();
+        LOG.info("node {} uses the existing data in its store as the initial state of the cluster", settings.node());
+    }
+
+    private void finishImport() {
+        if (importPending) {
+            importPending = false;
+            execute(1, Value.NO_OP);
+        }
+    }
+
+    /** Keeps the restart point of an earlier start that met no peer, or else records a new one. */
+    private RestartPoint restartPoint(JournalAtStart journal, DurableStorage.Identity opened, long token)
+            throws StorageException {
+        RestartPoint kept = journal.restartPoint();
+        if (kept != null) {
+            return kept;
+        }
+        RestartPoint point = new RestartPoint(opened.bootCount(), storage.durablePosition(), token);
+        Iterator<PeerStorageRecord> peers = journal.journalMetadata().pinned().iterator();
+        if (peers.hasNext()) { // otherwise no peer remembers an earlier state of this storage
+            records.append(
+                    peers.next().carrying(point), journal.journalMetadata().promised());
+            storage.sync();
+        }
+        return point;
+    }
+
+    /** Checks the levels that accepted values require, because they may have been chosen without this node knowing. */
+    private void checkVotes(Durable durable) {
+        for (Message.Entry entry : durable.entries()) {
+            FeatureLevels raised = FeatureLevelUpgrade.raisedBy(entry.value());
+            if (raised != null) {
+                execution.levels().check("Slot " + entry.slot() + " of the log", raised);
+            }
+        }
+    }
+
+    /**
+     * Replaces the bootstrap configuration of a storage that has never voted (decision 32). Pinned peers are kept under
+     * the cluster in which they were met, so that the node still rejects their duplicates if the correction is
+     * reverted.
+     */
+    private void foundAnew(BootstrapCheck corrected, JournalMetadata journalMetadata) throws StorageException {
+        for (PeerStorageRecord peer : List.copyOf(journalMetadata.pinned())) {
+            if (peer.cluster() == 0) {
+                PeerStorageRecord named = peer.in(founded.cluster());
+                records.append(named, Ballot.ZERO);
+                journalMetadata.note(named);
+            }
+        }
+        storage.sync();
+        storage.foundAnew(corrected.encoded());
+        LOG.info(
+                "node {} has never voted, so its bootstrap configuration is replaced: {}",
+                settings.node(),
+                BootstrapCheck.differences(founded.record(), "at bootstrap", corrected.record(), "now"));
+    }
+
+    /** Lost data can only be fetched from other members, so the start fails if there are none. */
+    private void checkRepairable(Durable durable) throws StorageException {
+        boolean isWhole = !durable.isRebuilding() && durable.unknown().isEmpty();
+        if (isWhole) {
+            return;
+        }
+        String what = durable.isRebuilding()
+                ? "slots " + (durable.executed() + 1) + " to " + durable.base()
+                        + " are chosen and have to be executed again"
+                : "its votes in " + durable.unknown() + " are unknown";
+        if (isAlone() && execution.isDurable() && durable.executed() == 0) {
+            throw new StorageException(
+                    StorageException.Code.DAMAGED,
+                    "the state machine's own store of node " + settings.node()
+                            + " is empty, and no other member has its data: " + what
+                            + ". Check the path of the store, and put the store back. If it is lost, restore a backup",
+                    null);
+        } else if (isAlone()) {
+            throw new StorageException(
+                    StorageException.Code.DAMAGED,
+                    "the disk of node " + settings.node()
+                            + " has lost records or the snapshot, and no other member has them: " + what
+                            + ". Restore the directory to its previous state. If only an older copy of the whole"
+                            + " directory exists, the node can start from it, but loses the commands executed since",
+                    null);
+        }
+        LOG.warn(
+                "node {} has lost records or the snapshot on its disk, and fetches them from the other"
+                        + " members: {}",
+                settings.node(),
+                what);
+    }
+
+    /**
+     * Records the initial slot as installed if the snapshot or the state machine's own store is ahead of the journal.
+     * That happens if a member's snapshot became durable before the record of its installation, or if a chosen value
+     * was executed while the journal still holds this node's vote for another value. Such a vote must never be mistaken
+     * for the chosen value.
+     */
+    private void vouchFor(long slot, JournalMetadata journalMetadata) throws StorageException {
+        if (journalMetadata.vouchesFor(slot)
+                || (isAlone() && execution.members().now().version() == 0)) {
+            return; // a node that was always the only member has voted only for chosen values
+        }
+        recordInstalled(slot, journalMetadata); // becomes durable with the next sync
+    }
+
+    private void recordInstalled(long slot, JournalMetadata journalMetadata) throws StorageException {
+        Record.Installed installed = new Record.Installed(slot);
+        records.append(installed, journalMetadata.promised());
+        journalMetadata.note(installed);
+    }
+
+    private boolean isAlone() {
+        return execution.members().now().isOnly(settings.node());
+    }
+
+    /** Derives an incarnation id. No two runs of a storage or its copies start at the same reading of both clocks. */
+    private static long lifeId(TimeSource time) {
+        return new SplittableRandom(time.currentTimeMillis() * 1_000_003 ^ time.nanoTime()).nextLong() | 1;
+    }
+}

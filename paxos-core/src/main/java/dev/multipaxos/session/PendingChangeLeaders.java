@@ -1,0 +1,121 @@
+package dev.multipaxos.session;
+
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Tracks the leaders that were asked for a membership change and may still propose it. A leader keeps working on its
+ * latest request for a while, and a later leader may recover its proposal. A withdrawn change is therefore only known
+ * to have no effect once each of these leaders has confirmed the withdrawal.
+ *
+ * <p>Not thread-safe.
+ */
+public final class PendingChangeLeaders {
+
+    /**
+     * How long before its deadline a change that is not in the log is withdrawn, so that its outcome is known by the
+     * deadline.
+     */
+    private static final long WITHDRAW_NANOS = 500_000_000;
+
+    /**
+     * How long to wait for a leader to confirm that it dropped a cancelled change. There may be no leader left to
+     * confirm.
+     */
+    private static final long CONFIRM_NANOS = 5_000_000_000L;
+
+    private final long change;
+    private final Set<Integer> asked = new TreeSet<>();
+    private boolean withdrawn;
+    private boolean cancelled;
+    private long cancelledNanos; // The time at which the cancellation was first seen.
+
+    /**
+     * Creates a tracker with no leaders.
+     * @param change the id of the change
+     */
+    public PendingChangeLeaders(long change) {
+        this.change = change;
+    }
+
+    /** Records that the change was sent to a leader. */
+    public void ask(int node) {
+        asked.add(node);
+    }
+
+    /** Records that a leader reported that it is not proposing the change and never will. */
+    public void refused(int node) {
+        asked.remove(node);
+    }
+
+    /** {@return whether no leader can still propose the change} */
+    public boolean areNone() {
+        return asked.isEmpty();
+    }
+
+    /**
+     * Withdraws the change if it was cancelled or its deadline is near.
+     * @param cancelled whether the caller cancelled the change
+     * @param leftNanos the time until the deadline
+     * @return whether the change is withdrawn; from then on, the withdrawal must be sent to the leader instead of the
+     *     request
+     */
+    public boolean withdraw(boolean cancelled, long leftNanos) {
+        withdrawn |= cancelled || leftNanos <= WITHDRAW_NANOS;
+        return withdrawn;
+    }
+
+    /**
+     * Checks whether the caller can stop waiting for a cancelled change.
+     * @param cancelled whether the caller cancelled the change
+     * @param nowNanos the current time
+     * @return whether the change is cancelled and either every leader has dropped it or the confirmation has timed out
+     */
+    public boolean isOver(boolean cancelled, long nowNanos) {
+        if (cancelled && !this.cancelled) {
+            this.cancelled = true;
+            cancelledNanos = nowNanos;
+        }
+        return cancelled && (areNone() || nowNanos - cancelledNanos >= CONFIRM_NANOS);
+    }
+
+    public boolean isWithdrawn() {
+        return withdrawn;
+    }
+
+    /**
+     * Builds the message for a change that may take effect although the caller no longer waits for it.
+     *
+     * @param why the reason why the caller stopped waiting
+     * @return the reason, followed by the leaders that may propose the change and by advice for the caller
+     */
+    public String unknownOutcomeMessage(String why) {
+        return why + ". However, " + this + " also asked for the change and may have proposed it" + again();
+    }
+
+    /** {@return a message suffix that explains how to find out the outcome of the change} */
+    public String again() {
+        return ". To learn the outcome, request the change again with withId(" + change + "L)";
+    }
+
+    /**
+     * Explains why a change that is not in the log has ended.
+     *
+     * @param cancelled true if the change was cancelled, false if its deadline is near
+     * @param waited a description of the condition that the change was waiting for
+     * @return a human-readable reason
+     */
+    public static String reason(boolean cancelled, String waited) {
+        return cancelled
+                ? "the membership change was cancelled"
+                : "the membership was not changed before the deadline: " + waited;
+    }
+
+    /** {@return the leaders as the start of a sentence, such as "node 1 was"} */
+    @Override
+    public String toString() {
+        String nodes = asked.stream().map(String::valueOf).collect(Collectors.joining(", "));
+        return asked.size() == 1 ? "node " + nodes + " was" : "nodes " + nodes + " were";
+    }
+}

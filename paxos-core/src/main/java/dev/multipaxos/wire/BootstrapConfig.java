@@ -1,0 +1,112 @@
+package dev.multipaxos.wire;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bootstrap configuration of a cluster. Its settings are either immutable or change only through the log. Nodes
+ * with different founding records never communicate, because different quorums or windows could let them choose two
+ * values for one slot.
+ * @param group the group
+ * @param alpha the pipeline window, in slots
+ * @param valueBytesMax the largest value, in bytes
+ * @param frameBytesMax the largest frame, in bytes
+ * @param quorumSystem {@code majority}, {@code flexible} or {@link #ZONES}
+ * @param phase1 the phase-1 (election) quorum, in members or zones
+ * @param phase2 the phase-2 (replication) quorum, in members or zones
+ * @param members the initial members, ascending by id
+ * @param origin the history that the cluster was restored from; null if it started empty
+ */
+public record BootstrapConfig(
+        int group,
+        int alpha,
+        int valueBytesMax,
+        int frameBytesMax,
+        String quorumSystem,
+        int phase1,
+        int phase2,
+        List<Founder> members,
+        @Nullable Origin origin) {
+
+    /** The quorum system that counts zones. */
+    public static final String ZONES = "zones";
+
+    /** The group id of the host catalog: {@code Host} in ASCII. The groups in the catalog have lower ids. */
+    public static final int CATALOG = 0x486f7374;
+
+    /** Copies the list. */
+    public BootstrapConfig {
+        members = List.copyOf(members);
+    }
+
+    /** Creates the record of a cluster that starts empty. */
+    public BootstrapConfig(
+            int group,
+            int alpha,
+            int valueBytesMax,
+            int frameBytesMax,
+            String quorumSystem,
+            int phase1,
+            int phase2,
+            List<Founder> members) {
+        this(group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, null);
+    }
+
+    /**
+     * The history of another cluster from which a new cluster starts. All initial members must have the same origin, so
+     * that none treats a slot as chosen while the others choose it again.
+     * @param founding a random id per bootstrap, which keeps apart the storages of two clusters restored from the same
+     *     history
+     * @param cluster the source cluster
+     * @param slot the last slot of the history
+     * @param node the member whose replica was used
+     * @param rescued whether the source cluster lost its majority, so that this member's last votes are treated as
+     *     chosen
+     */
+    public record Origin(long founding, long cluster, long slot, int node, boolean rescued) {
+
+        /** {@return a human-readable description} */
+        public String text() {
+            return (rescued ? "rescued" : "restored") + " from cluster " + Long.toHexString(cluster) + " up to slot "
+                    + slot + ", as node " + node + " had it, in founding " + Long.toHexString(founding);
+        }
+    }
+
+    /**
+     * An initial member.
+     * @param node its id
+     * @param address {@code host:port}
+     * @param zone its failure domain; empty if quorums count individual members
+     */
+    public record Founder(int node, String address, String zone) {
+
+        /** Creates an initial member without a zone. */
+        public Founder(int node, String address) {
+            this(node, address, "");
+        }
+    }
+
+    /** {@return the number of voters that quorums are drawn from: zones if there are any, otherwise members} */
+    public int voters() {
+        return quorumSystem.equals(ZONES)
+                ? (int) members.stream().map(Founder::zone).distinct().count()
+                : members.size();
+    }
+
+    /** {@return a copy with different size limits} */
+    public BootstrapConfig withLimits(int valueBytes, int frameBytes) {
+        return new BootstrapConfig(group, alpha, valueBytes, frameBytes, quorumSystem, phase1, phase2, members, origin);
+    }
+
+    /** {@return a copy with different initial members} */
+    public BootstrapConfig withMembers(List<Founder> founders) {
+        return new BootstrapConfig(
+                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, founders, origin);
+    }
+
+    /** {@return a copy with a different origin} */
+    public BootstrapConfig withOrigin(@Nullable Origin past) {
+        return new BootstrapConfig(
+                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, past);
+    }
+}

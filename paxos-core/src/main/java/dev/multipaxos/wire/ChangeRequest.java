@@ -1,0 +1,44 @@
+package dev.multipaxos.wire;
+
+import java.util.Collections;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request for a membership change, which applies to the membership that is current when the leader processes it.
+ *
+ * @param change the id that identifies the request
+ * @param base the membership version when the change was first requested
+ * @param removed the members to remove
+ * @param added the nodes to add
+ * @param phase1 the new phase-1 (election) quorum size; 0 for a majority
+ * @param phase2 the new phase-2 (replication) quorum size; 0 for a majority
+ * @param withdrawn whether the request is cancelled, which has no effect if it is already in the log
+ * @param zones whether the new quorums count zones instead of members; null to leave this unchanged
+ */
+public record ChangeRequest(
+        long change,
+        long base,
+        Set<Integer> removed,
+        Set<Integer> added,
+        int phase1,
+        int phase2,
+        boolean withdrawn,
+        @Nullable Boolean zones) {
+    /** Copies the sets into immutable, sorted sets. */
+    public ChangeRequest {
+        removed = Collections.unmodifiableSet(new TreeSet<>(removed));
+        added = Collections.unmodifiableSet(new TreeSet<>(added));
+    }
+
+    /** Creates a request that leaves the use of zones unchanged. */
+    public ChangeRequest(long change, long base, Set<Integer> removed, Set<Integer> added, int phase1, int phase2) {
+        this(change, base, removed, added, phase1, phase2, false, null);
+    }
+
+    /** {@return the same request, marked as withdrawn} */
+    public ChangeRequest asWithdrawn() {
+        return new ChangeRequest(change, base, removed, added, phase1, phase2, true, zones);
+    }
+}

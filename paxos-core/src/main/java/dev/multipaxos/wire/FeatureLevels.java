@@ -1,0 +1,164 @@
+package dev.multipaxos.wire;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.proto.CommonProto;
+import dev.multipaxos.wire.stored.StoreBinding;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The feature levels that one member, or all members, support ({@code docs/guide/upgrading.md}). Each number includes
+ * all lower ones, and 0 is the baseline that every version supports.
+ *
+ * @param level the library's feature level: 0 is the first version, 1 adds {@link Command.Kind#RAISE}, 2 membership
+ *     changes and {@link dev.multipaxos.core.Message.TakeOver}, 3 zones, 4 {@link
+ *     dev.multipaxos.core.Message.QuorumRead} and bounded-staleness reads, 5 timers and session-end events for a state
+ *     machine, 6 {@link ControlMessage.CopyDigest}, 7 the {@link StoreBinding}, which is verified at startup
+ * @param version the version that the application declares
+ * @param valueBytes the maximum command size; 0 means the size set at bootstrap
+ * @param frameBytes the maximum frame size; 0 means the size set at bootstrap
+ */
+public record FeatureLevels(int level, int version, int valueBytes, int frameBytes) {
+
+    /** The feature level of this version of the library. */
+    public static final int KNOWN = 7;
+
+    /** The levels that every version supports. */
+    public static final FeatureLevels NONE = new FeatureLevels(0, 0, 0, 0);
+
+    /** The level required to read a command that raises the levels. */
+    private static final int RAISE = 1;
+
+    /** Required for membership changes and leadership transfer. */
+    public static final FeatureLevels MEMBERS = new FeatureLevels(2, 0, 0, 0);
+
+    /** Required for zone-based quorums. */
+    public static final FeatureLevels ZONES = new FeatureLevels(3, 0, 0, 0);
+
+    /** Required for leaderless reads and bounded-staleness reads. */
+    public static final FeatureLevels READS = new FeatureLevels(4, 0, 0, 0);
+
+    /** Required to notify a state machine of timers and ended sessions. */
+    public static final FeatureLevels EVENTS = new FeatureLevels(5, 0, 0, 0);
+
+    /** Required to detect divergence between replicas. */
+    public static final FeatureLevels COPIES = new FeatureLevels(6, 0, 0, 0);
+
+    /** A node of this level does not start on the store of another cluster. */
+    public static final FeatureLevels BOUND_STORES = new FeatureLevels(7, 0, 0, 0);
+
+    private static final Parser<CommonProto.Levels> PARSER = HeaderFields.parser(CommonProto.Levels.parser());
+
+    /** Returns the levels that every member of a configuration must support. */
+    public static FeatureLevels of(Configuration members) {
+        return members.hasZones() ? ZONES : MEMBERS;
+    }
+
+    /** Hand-written because every event loop turn calls it, and a record's generated method is slow until compiled. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof FeatureLevels that
+                && level == that.level
+                && version == that.version
+                && valueBytes == that.valueBytes
+                && frameBytes == that.frameBytes;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * (31 * (31 * level + version) + valueBytes) + frameBytes;
+    }
+
+    /** Returns the levels that both sides support: the minimum of each number. */
+    public FeatureLevels common(FeatureLevels other) {
+        return new FeatureLevels(
+                Math.min(level, other.level),
+                Math.min(version, other.version),
+                Math.min(valueBytes, other.valueBytes),
+                Math.min(frameBytes, other.frameBytes));
+    }
+
+    /** Returns the maximum of each number. */
+    public FeatureLevels raisedTo(FeatureLevels other) {
+        return new FeatureLevels(
+                Math.max(level, other.level),
+                Math.max(version, other.version),
+                Math.max(valueBytes, other.valueBytes),
+                Math.max(frameBytes, other.frameBytes));
+    }
+
+    /** {@return these levels, with the library level capped at the one required to read a raise command} */
+    public FeatureLevels asRaised() {
+        return new FeatureLevels(Math.min(level, RAISE), version, valueBytes, frameBytes);
+    }
+
+    /** Returns whether each number is at least as high as the required one. */
+    public boolean covers(FeatureLevels needed) {
+        return raisedTo(needed).equals(this);
+    }
+
+    /** {@return a description for operators} */
+    @Override
+    public String toString() {
+        return "version " + version + " of the application"
+                + (valueBytes == 0 ? "" : ", Limits.valueBytes " + valueBytes)
+                + (frameBytes == 0 ? "" : ", Limits.frameBytes " + frameBytes)
+                + (level >= RAISE ? "" : ", an earlier version of the library");
+    }
+
+    public CommonProto.Levels toProto() {
+        return CommonProto.Levels.newBuilder()
+                .setLevel(level)
+                .setVersion(version)
+                .setValueBytesMax(valueBytes)
+                .setFrameBytesMax(frameBytes)
+                .build();
+    }
+
+    public static FeatureLevels of(CommonProto.Levels proto) throws WireException {
+        return new FeatureLevels(
+                (int) HeaderFields.notNegative("the level", proto.getLevel()),
+                (int) HeaderFields.notNegative("the application's version", proto.getVersion()),
+                (int) HeaderFields.notNegative("the largest value", proto.getValueBytesMax()),
+                (int) HeaderFields.notNegative("the largest frame", proto.getFrameBytesMax()));
+    }
+
+    /** {@return the encoding used as a command's payload} */
+    public Bytes encode() {
+        return Bytes.wrap(toProto().toByteArray());
+    }
+
+    /**
+     * Decodes untrusted bytes in the format of {@link #encode}.
+     *
+     * @throws WireException if the bytes are invalid
+     */
+    public static FeatureLevels decode(Bytes bytes) throws WireException {
+        try {
+            return of(PARSER.parseFrom(bytes.array(), bytes.offset(), bytes.length()));
+        } catch (InvalidProtocolBufferException e) {
+            throw HeaderFields.invalid("levels", e);
+        }
+    }
+
+    /**
+     * Finds a {@link Command.Kind#RAISE}, which is always the only command in its batch.
+     *
+     * @param commands a batch, which may be malformed
+     * @return the new levels; null if the batch does not raise them
+     */
+    public static @Nullable FeatureLevels raisedBy(Bytes commands) {
+        if (!Commands.mayRaise(commands)) {
+            return null;
+        }
+        try {
+            CommandReader command = new CommandReader(commands);
+            return command.next() ? decode(command.payload()) : null;
+        } catch (WireException e) {
+            return null; // The error is reported when the batch is executed.
+        }
+    }
+}

@@ -1,4 +1,0 @@
-package dev.multipaxos.wire;
-
-/** A journal record that the runtime, not the acceptor, writes. It is unknown to the protocol and covers no slot. */
-public sealed interface RuntimeRecord permits Pinned, Confirmed, LeaseLimit, Contacts {}

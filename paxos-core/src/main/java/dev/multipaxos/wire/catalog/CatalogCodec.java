@@ -1,0 +1,209 @@
+package dev.multipaxos.wire.catalog;
+
+import com.google.protobuf.CodedInputStream;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.CatalogCommand.Announce;
+import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.CatalogCommand.Create;
+import dev.multipaxos.wire.catalog.CatalogCommand.Ended;
+import dev.multipaxos.wire.catalog.CatalogCommand.Move;
+import dev.multipaxos.wire.catalog.CatalogCommand.Moved;
+import dev.multipaxos.wire.catalog.CatalogCommand.Prefer;
+import dev.multipaxos.wire.catalog.CatalogCommand.Remove;
+import dev.multipaxos.wire.catalog.CatalogCommand.Retire;
+import dev.multipaxos.wire.catalog.CatalogCommand.Spread;
+import dev.multipaxos.wire.proto.HostProto;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Encodes and decodes the commands, responses and state of the catalog. Stateless and thread-safe. */
+public final class CatalogCodec {
+
+    /**
+     * The complete state of a catalog.
+     * @param lastNumber the highest number assigned to a group or placement
+     * @param hosts the hosts, ascending
+     * @param groups the groups, ascending
+     */
+    public record State(int lastNumber, List<HostEntry> hosts, List<GroupEntry> groups) {}
+
+    private CatalogCodec() {}
+
+    public static Bytes encode(CatalogCommand command) {
+        HostProto.CatalogCommand.Builder proto = HostProto.CatalogCommand.newBuilder();
+        if (command instanceof Announce announce) {
+            proto.setAnnounce(toProto(announce.host()));
+        } else if (command instanceof Create create) {
+            proto.getCreateBuilder()
+                    .setType(create.type())
+                    .setName(create.name())
+                    .setReplicas(create.replicas())
+                    .addAllHeard(create.heard());
+        } else if (command instanceof Remove remove) {
+            proto.getRemoveBuilder().setName(remove.name()).setForce(remove.force());
+        } else if (command instanceof Ended ended) {
+            proto.getEndedBuilder().setGroup(ended.group()).setNumber(ended.host());
+        } else if (command instanceof Move move) {
+            proto.getMoveBuilder().setName(move.name()).setFrom(move.from()).setTo(move.to());
+        } else if (command instanceof Moved moved) {
+            proto.getMovedBuilder().setGroup(moved.group()).setNumber(moved.number());
+        } else if (command instanceof Prefer prefer) {
+            proto.getPreferBuilder().setName(prefer.name()).setTo(prefer.host());
+        } else if (command instanceof Retire retire) {
+            proto.getRetireBuilder().setHost(retire.host()).addAllHeard(retire.heard());
+        } else {
+            proto.getSpreadBuilder().addAllHeard(((Spread) command).heard());
+        }
+        return Bytes.wrap(proto.build().toByteArray());
+    }
+
+    public static Bytes encode(Answer answer) {
+        return Bytes.wrap(HostProto.CatalogAnswer.newBuilder()
+                .setNumber(answer.number())
+                .setRefusal(answer.refusal())
+                .setPassing(answer.passing())
+                .build()
+                .toByteArray());
+    }
+
+    /** Decodes a command from untrusted bytes. */
+    public static CatalogCommand decodeCommand(Bytes bytes) throws WireException {
+        HostProto.CatalogCommand proto;
+        try {
+            proto = HeaderFields.parser(HostProto.CatalogCommand.parser())
+                    .parseFrom(bytes.array(), bytes.offset(), bytes.length());
+        } catch (IOException e) {
+            throw HeaderFields.invalid("command of the catalog", e);
+        }
+        return switch (proto.getKindCase()) {
+            case ANNOUNCE -> new Announce(fromProto(proto.getAnnounce()));
+            case CREATE -> fromProto(proto.getCreate());
+            case REMOVE ->
+                new Remove(proto.getRemove().getName(), proto.getRemove().getForce());
+            case ENDED ->
+                new Ended(proto.getEnded().getGroup(), proto.getEnded().getNumber());
+            case MOVE ->
+                new Move(
+                        proto.getMove().getName(),
+                        proto.getMove().getFrom(),
+                        proto.getMove().getTo());
+            case MOVED ->
+                new Moved(proto.getMoved().getGroup(), proto.getMoved().getNumber());
+            case PREFER ->
+                new Prefer(proto.getPrefer().getName(), proto.getPrefer().getTo());
+            case RETIRE ->
+                new Retire(proto.getRetire().getHost(), proto.getRetire().getHeardList());
+            case SPREAD -> new Spread(proto.getSpread().getHeardList());
+            case KIND_NOT_SET -> throw HeaderFields.bad("a command of the catalog that this version does not know");
+        };
+    }
+
+    /** Decodes a response from untrusted bytes. */
+    public static Answer decodeAnswer(Bytes bytes) throws WireException {
+        try {
+            HostProto.CatalogAnswer proto = HeaderFields.parser(HostProto.CatalogAnswer.parser())
+                    .parseFrom(bytes.array(), bytes.offset(), bytes.length());
+            return new Answer(proto.getNumber(), proto.getRefusal(), proto.getPassing());
+        } catch (IOException e) {
+            throw HeaderFields.invalid("answer of the catalog", e);
+        }
+    }
+
+    public static void write(State state, OutputStream out) throws IOException {
+        HostProto.CatalogHead.newBuilder()
+                .setLastNumber(state.lastNumber())
+                .setHosts(state.hosts().size())
+                .setGroups(state.groups().size())
+                .build()
+                .writeDelimitedTo(out);
+        for (HostEntry host : state.hosts()) {
+            toProto(host).writeDelimitedTo(out);
+        }
+        for (GroupEntry group : state.groups()) {
+            toProto(group).writeDelimitedTo(out);
+        }
+    }
+
+    public static State read(InputStream in) throws IOException {
+        HostProto.CatalogHead head = HostProto.CatalogHead.parseFrom(nextPart(in));
+        List<HostEntry> hosts = new ArrayList<>();
+        while (hosts.size() < head.getHosts()) {
+            hosts.add(fromProto(HostProto.HostEntry.parseFrom(nextPart(in))));
+        }
+        List<GroupEntry> groups = new ArrayList<>();
+        while (groups.size() < head.getGroups()) {
+            groups.add(fromProto(HostProto.GroupEntry.parseFrom(nextPart(in))));
+        }
+        return new State(head.getLastNumber(), hosts, groups);
+    }
+
+    /**
+     * Reads a length-prefixed message. Protobuf's own method accepts a message that is truncated between two fields.
+     */
+    private static byte[] nextPart(InputStream in) throws IOException {
+        int first = in.read();
+        int length = first < 0 ? -1 : CodedInputStream.readRawVarint32(first, in);
+        byte[] part = in.readNBytes(Math.max(0, length));
+        if (part.length != length) {
+            throw HeaderFields.bad("a catalog that ends too early");
+        }
+        return part;
+    }
+
+    private static HostProto.HostEntry toProto(HostEntry host) {
+        return HostProto.HostEntry.newBuilder()
+                .setId(host.id())
+                .setStorageId(host.storageId())
+                .addAllTypes(host.types())
+                .setGroupsMax(host.groupsMax())
+                .setRetired(host.retired())
+                .build();
+    }
+
+    private static HostProto.GroupEntry toProto(GroupEntry group) {
+        HostProto.GroupEntry.Builder proto = HostProto.GroupEntry.newBuilder()
+                .setId(group.id())
+                .setType(group.type())
+                .setName(group.name())
+                .addAllFounders(group.founders())
+                .setPreferred(group.preferred())
+                .setEnding(group.ending());
+        for (GroupEntry.Placement placement : group.placements()) {
+            proto.addPlacementsBuilder()
+                    .setMember(placement.member())
+                    .setNumber(placement.number())
+                    .setLeaving(placement.leaving());
+        }
+        return proto.build();
+    }
+
+    private static Create fromProto(HostProto.CatalogCommand.Create create) throws WireException {
+        if (create.getReplicas() < 1) {
+            throw HeaderFields.bad("a group of " + create.getReplicas() + " replicas");
+        }
+        return new Create(create.getType().intern(), create.getName(), create.getReplicas(), create.getHeardList());
+    }
+
+    private static HostEntry fromProto(HostProto.HostEntry host) {
+        return new HostEntry(
+                host.getId(), host.getStorageId(), host.getTypesList(), host.getGroupsMax(), host.getRetired());
+    }
+
+    private static GroupEntry fromProto(HostProto.GroupEntry group) {
+        return new GroupEntry(
+                group.getId(),
+                group.getType().intern(),
+                group.getName(),
+                group.getFoundersList(),
+                group.getPlacementsList().stream()
+                        .map(one -> new GroupEntry.Placement(one.getMember(), one.getNumber(), one.getLeaving()))
+                        .toList(),
+                group.getPreferred(),
+                group.getEnding());
+    }
+}

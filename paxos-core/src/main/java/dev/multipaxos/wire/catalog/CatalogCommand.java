@@ -1,0 +1,61 @@
+package dev.multipaxos.wire.catalog;
+
+import java.util.List;
+
+/**
+ * A command that changes the catalog. Every command is idempotent. {@code heard} lists the hosts that the sender can
+ * reach.
+ */
+public sealed interface CatalogCommand {
+
+    /** A host has started. */
+    record Announce(HostEntry host) implements CatalogCommand {}
+
+    /** Creates a group with this name on {@code replicas} hosts. */
+    record Create(String type, String name, int replicas, List<Integer> heard) implements CatalogCommand {}
+
+    /** Removes a group. With {@code force}, its name is released immediately. */
+    record Remove(String name, boolean force) implements CatalogCommand {}
+
+    /** A host will never again run a group that is being removed. */
+    record Ended(int group, int host) implements CatalogCommand {}
+
+    /** Moves a group from one host to another. */
+    record Move(String name, int from, int to) implements CatalogCommand {}
+
+    /**
+     * Reports that a move is complete: the group's members now match its remaining placements. {@code number}
+     * identifies the placement that was the newest at that time.
+     */
+    record Moved(int group, int number) implements CatalogCommand {}
+
+    /** Sets the preferred leader of a group; 0 means no preference. */
+    record Prefer(String name, int host) implements CatalogCommand {}
+
+    /** Moves all groups off a host. */
+    record Retire(int host, List<Integer> heard) implements CatalogCommand {}
+
+    /** Rebalances the groups evenly across the hosts. */
+    record Spread(List<Integer> heard) implements CatalogCommand {}
+
+    /**
+     * The result of a command.
+     * @param number the id of the affected group, or the number of groups being moved
+     * @param refusal why the command was rejected; empty on success
+     * @param passing whether the rejection is transient, so that a retry may soon succeed
+     */
+    record Answer(int number, String refusal, boolean passing) {
+
+        public static Answer done(int number) {
+            return new Answer(number, "", false);
+        }
+
+        public static Answer refused(String why) {
+            return new Answer(0, why, false);
+        }
+
+        public static Answer notYet(String why) {
+            return new Answer(0, why, true);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package dev.multipaxos.wire.catalog;
+
+import java.util.List;
+
+/**
+ * The catalog's entry for a host.
+ *
+ * @param id the host id
+ * @param storageId the host's permanent storage id; 0 if the host was retired before it reported one
+ * @param types the names of the group types that it supports
+ * @param groupsMax the maximum number of groups that it accepts
+ * @param retired whether the host is being drained of groups and then removed
+ */
+public record HostEntry(int id, long storageId, List<String> types, int groupsMax, boolean retired) {
+
+    /** The maximum host id. */
+    public static final int ID_MAX = 9_999;
+
+    public HostEntry {
+        types = List.copyOf(types);
+    }
+
+    public HostEntry asRetired() {
+        return new HostEntry(id, storageId, types, groupsMax, true);
+    }
+}

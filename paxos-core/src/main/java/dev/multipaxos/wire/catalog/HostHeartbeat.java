@@ -1,0 +1,151 @@
+package dev.multipaxos.wire.catalog;
+
+import com.google.protobuf.Parser;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.proto.HostProto;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The coalesced heartbeat that one host sends to another on behalf of all their groups ({@code
+ * docs/internals/hosts.md}).
+ *
+ * @param sender the sender's identity and health
+ * @param heard acknowledges the heartbeats and claims that the sender has received from the receiver
+ * @param claims changes to the set of groups that the sender leads
+ */
+public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
+
+    /**
+     * The identity and health of the sending host.
+     * @param storageId the id of its storage
+     * @param life the boot count of its storage
+     * @param position its durable journal position
+     * @param number the sequence number of this heartbeat since the host started
+     * @param inTouch the hosts with which it exchanges heartbeats in both directions, ascending
+     * @param load the total weight of the groups that it leads
+     * @param able whether its disk is healthy enough for it to lead
+     */
+    public record Sender(
+            long storageId, long life, long position, long number, List<Integer> inTouch, long load, boolean able) {}
+
+    /**
+     * Acknowledges the heartbeats and claims that the sender has received from the receiver.
+     *
+     * @param life the receiver's boot count in its last heartbeat; 0 if none arrived recently
+     * @param number the sequence number of that heartbeat
+     * @param claims the number up to which the sender has all claims
+     * @param lacksClaims whether the sender knows that it is missing later claims
+     */
+    public record Heard(long life, long number, long claims, boolean lacksClaims) {}
+
+    /** The claims numbered above {@code from} and up to {@code to}, except those superseded by later claims. */
+    public record Claims(long from, long to, List<Claim> all) {}
+
+    /**
+     * Announces that the sender leads a group. A claim carries the same information as a group heartbeat and is valid
+     * until it is replaced.
+     * @param group the group
+     * @param ballot the leader's ballot; {@link Ballot#ZERO} if the sender no longer leads
+     * @param chosenUpTo the end of a prefix that was chosen while the sender led with this ballot
+     */
+    public record Claim(int group, Ballot ballot, long chosenUpTo) {
+
+        public boolean isWithdrawn() {
+            return ballot.equals(Ballot.ZERO);
+        }
+    }
+
+    /** The first part of the frame. An empty header identifies a heartbeat, because no other frame has one. */
+    public static final Bytes HEAD = Bytes.wrap(new byte[1]);
+
+    private static final Parser<HostProto.HostBeat> PARSER = HeaderFields.parser(HostProto.HostBeat.parser());
+    private static final int NUMBERS_OF_A_CLAIM = 4;
+
+    /** {@return whether a frame is a host heartbeat} */
+    public static boolean isIn(Bytes frame) {
+        return frame.length() > 0 && frame.get(0) == 0;
+    }
+
+    /** {@return the second part of the frame} */
+    public Bytes body() {
+        HostProto.HostBeat.Builder proto = HostProto.HostBeat.newBuilder()
+                .setStorageId(sender.storageId())
+                .setLife(sender.life())
+                .setPosition(sender.position())
+                .setNumber(sender.number())
+                .addAllInTouch(sender.inTouch())
+                .setLoad(sender.load())
+                .setAble(sender.able())
+                .setHeardLife(heard.life())
+                .setHeardNumber(heard.number())
+                .setHeardClaims(heard.claims())
+                .setLacksClaims(heard.lacksClaims())
+                .setClaimsFrom(claims.from())
+                .setClaimsTo(claims.to());
+        for (Claim claim : claims.all()) {
+            proto.addClaims(claim.group())
+                    .addClaims(claim.ballot().round())
+                    .addClaims(claim.ballot().node())
+                    .addClaims(claim.chosenUpTo());
+        }
+        return Bytes.wrap(proto.build().toByteArray());
+    }
+
+    /**
+     * Decodes a heartbeat.
+     * @param frame a frame for which {@link #isIn} is true; the rest of it is untrusted
+     * @throws WireException if the frame is invalid
+     */
+    public static HostHeartbeat decode(Bytes frame) throws WireException {
+        try {
+            HostProto.HostBeat proto = PARSER.parseFrom(frame.array(), frame.offset() + 1, frame.length() - 1);
+            return new HostHeartbeat(
+                    new Sender(
+                            proto.getStorageId(),
+                            proto.getLife(),
+                            proto.getPosition(),
+                            proto.getNumber(),
+                            List.copyOf(proto.getInTouchList()),
+                            proto.getLoad(),
+                            proto.getAble()),
+                    new Heard(
+                            proto.getHeardLife(),
+                            proto.getHeardNumber(),
+                            proto.getHeardClaims(),
+                            proto.getLacksClaims()),
+                    new Claims(proto.getClaimsFrom(), proto.getClaimsTo(), claimsOf(proto)));
+        } catch (IOException e) {
+            throw HeaderFields.invalid("host heartbeat", e);
+        }
+    }
+
+    private static List<Claim> claimsOf(HostProto.HostBeat proto) throws WireException {
+        if (proto.getClaimsCount() % NUMBERS_OF_A_CLAIM != 0) {
+            throw HeaderFields.bad("a host heartbeat with an incomplete claim");
+        }
+        List<Claim> claims = new ArrayList<>();
+        for (int at = 0; at < proto.getClaimsCount(); at += NUMBERS_OF_A_CLAIM) {
+            long round = HeaderFields.notNegative("the round of a leader announcement", proto.getClaims(at + 1));
+            claims.add(new Claim(
+                    HeaderFields.group(small(proto.getClaims(at))),
+                    round == 0
+                            ? Ballot.ZERO
+                            : new Ballot(round, HeaderFields.node("the leader", small(proto.getClaims(at + 2)))),
+                    HeaderFields.notNegative("the end of the chosen prefix", proto.getClaims(at + 3))));
+        }
+        return claims;
+    }
+
+    /** Checks the range, because a truncating cast would attribute the claim to another group or leader. */
+    private static int small(long id) throws WireException {
+        if (id != (int) id) {
+            throw HeaderFields.bad("a claim with the out-of-range id " + id);
+        }
+        return (int) id;
+    }
+}

@@ -1,0 +1,411 @@
+package dev.multipaxos.wire.client;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.wire.Body;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.HeaderWriter;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.RegisterCodec;
+import dev.multipaxos.wire.Values;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import dev.multipaxos.wire.peer.DecodedHeader;
+import dev.multipaxos.wire.proto.ClientProto;
+import dev.multipaxos.wire.proto.ClientProto.ClientHead;
+import dev.multipaxos.wire.proto.MembersProto;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Encodes and decodes frames between a client and a member. A frame is a head (a varint length and a {@code ClientHead}
+ * of the schema) followed by a body (the application's bytes). Stateless and thread-safe.
+ */
+public final class ClientCodec {
+    private static final int VARINT = WireFormat.WIRETYPE_VARINT;
+    private static final int DELIMITED = WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    private static final int FIXED64 = WireFormat.WIRETYPE_FIXED64;
+
+    private static final Parser<ClientProto.Submit> SUBMIT = HeaderFields.parser(ClientProto.Submit.parser());
+    private static final Parser<ClientProto.Query> QUERY = HeaderFields.parser(ClientProto.Query.parser());
+    private static final Parser<ClientProto.QueryResult> QUERY_RESULT =
+            HeaderFields.parser(ClientProto.QueryResult.parser());
+
+    private static final Parser<MembersProto.Describe> DESCRIBE = HeaderFields.parser(MembersProto.Describe.parser());
+    private static final Parser<MembersProto.Description> DESCRIPTION =
+            HeaderFields.parser(MembersProto.Description.parser());
+    private static final Parser<MembersProto.Wish> WISH = HeaderFields.parser(MembersProto.Wish.parser());
+    private static final Parser<MembersProto.Progress> PROGRESS = HeaderFields.parser(MembersProto.Progress.parser());
+
+    private ClientCodec() {}
+
+    /** Encodes the length-prefixed head of a message's frame. */
+    public static Bytes head(ClientMessage message) {
+        if (message instanceof ClientMessage.Results results) {
+            ResultsWriter writer = new ResultsWriter();
+            for (ClientMessage.Result result : results.results()) {
+                writer.add(result.session(), result.sequence(), result.status(), result.payload());
+            }
+            writer.slot(results.slot());
+            return writer.head();
+        }
+        return head(of(message));
+    }
+
+    /** Encodes a generated message as a length-prefixed head. */
+    static Bytes head(DecodedHeader content) {
+        HeaderWriter out = new HeaderWriter();
+        content.writeTo(out);
+        return out.finish();
+    }
+
+    /**
+     * Wraps a frame in a {@link ClientMessage.Routed} without copying its body.
+     *
+     * @param group the group that sends or receives the frame
+     * @param head the head of the inner frame
+     * @param body the body of the inner frame
+     * @return the bytes to send before that body
+     */
+    public static Bytes routedHead(int group, Bytes head, Bytes body) {
+        return HeaderFields.concatenated(
+                List.of(head(RoutingFields.routed(group, head.length() + body.length())), head));
+    }
+
+    /**
+     * Returns the body of a message's frame.
+     *
+     * @return the message's commands, query, result or other data, without copying; for {@link ClientMessage.Results},
+     *     the concatenated payloads, which are copied unless there is only one; empty if the message has no body
+     */
+    public static Bytes body(ClientMessage message) {
+        if (message instanceof ClientMessage.Submit submit) {
+            return submit.commands();
+        } else if (message instanceof ClientMessage.Query query) {
+            return query.query();
+        } else if (message instanceof ClientMessage.Results results) {
+            return HeaderFields.concatenated(results.results().stream()
+                    .map(ClientMessage.Result::payload)
+                    .toList());
+        } else if (message instanceof ClientMessage.QueryResult result) {
+            return result.payload();
+        } else if (message instanceof ClientMessage.Operated answer) {
+            return answer.body();
+        } else if (message instanceof ClientMessage.Routed routed) {
+            return routed.frame();
+        }
+        return Bytes.EMPTY;
+    }
+
+    /**
+     * Decodes a frame. Commands, queries and results are slices of the frame, not copies. Commands are not checked
+     * against the layout of {@link Commands}.
+     *
+     * @param frame an untrusted head and body
+     * @throws WireException if the frame is invalid
+     */
+    public static ClientMessage decode(Bytes frame) throws WireException {
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(frame.array(), frame.offset(), frame.length());
+            Body body = Body.afterHeader(frame, in);
+            ClientMessage message = null;
+            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                int kind = HeaderFields.kind(tag);
+                if (kind == 0) {
+                    HeaderFields.skip(in, tag);
+                } else if (message == null) {
+                    message = read(kind, in, body);
+                } else {
+                    throw HeaderFields.bad("a frame with two messages");
+                }
+            }
+            in.checkLastTagWas(0);
+            body.end();
+            if (message == null) {
+                throw HeaderFields.bad("a frame without a message");
+            }
+            return message;
+        } catch (IOException e) {
+            throw HeaderFields.invalid("frame between client and member", e);
+        }
+    }
+
+    private static DecodedHeader of(ClientMessage message) {
+        if (message instanceof ClientMessage.Submit submit) {
+            return new DecodedHeader(
+                    ClientHead.SUBMIT_FIELD_NUMBER,
+                    ClientProto.Submit.newBuilder()
+                            .setId(submit.id())
+                            .setBodyBytes(submit.commands().length())
+                            .build());
+        } else if (message instanceof ClientMessage.Query query) {
+            return new DecodedHeader(
+                    ClientHead.QUERY_FIELD_NUMBER,
+                    ClientProto.Query.newBuilder()
+                            .setId(query.id())
+                            .setBodyBytes(query.query().length())
+                            .setLinearizable(query.terms().guarantee() != Guarantee.LOCAL)
+                            .setLease(query.terms().guarantee() == Guarantee.LEASE)
+                            .setQuorum(query.terms().guarantee() == Guarantee.QUORUM)
+                            .setAfterSlot(query.terms().afterSlot())
+                            .setAgeNanos(query.terms().ageNanos())
+                            .setKnown(query.known())
+                            .build());
+        } else if (message instanceof ClientMessage.QueryResult result) {
+            return new DecodedHeader(
+                    ClientHead.QUERY_RESULT_FIELD_NUMBER,
+                    ClientProto.QueryResult.newBuilder()
+                            .setId(result.id())
+                            .setBodyBytes(result.payload().length())
+                            .setStatusValue(toNumber(result.status()))
+                            .setSlot(result.slot())
+                            .build());
+        } else if (message instanceof ClientMessage.NotLeader refusal) {
+            return new DecodedHeader(ClientHead.NOT_LEADER_FIELD_NUMBER, toProto(refusal));
+        } else if (message instanceof ClientMessage.Operate asked) {
+            return OperatorFields.of(asked);
+        } else if (message instanceof ClientMessage.Operated answer) {
+            return OperatorFields.of(answer);
+        } else if (message instanceof ClientMessage.Routed routed) {
+            return RoutingFields.routed(routed.group(), routed.frame().length());
+        } else if (message instanceof ClientMessage.Locate question) {
+            return RoutingFields.of(question);
+        } else if (message instanceof ClientMessage.Located answer) {
+            return RoutingFields.of(answer);
+        }
+        return ofMembers(message);
+    }
+
+    private static DecodedHeader ofMembers(ClientMessage message) {
+        if (message instanceof ClientMessage.Describe question) {
+            return new DecodedHeader(
+                    ClientHead.DESCRIBE_FIELD_NUMBER,
+                    MembersProto.Describe.newBuilder().setId(question.id()).build());
+        } else if (message instanceof ClientMessage.Description answer) {
+            MembersProto.Description.Builder proto = MembersProto.Description.newBuilder()
+                    .setId(answer.id())
+                    .setFoundingRecord(wrapped(answer.foundingRecord()))
+                    .setNode(answer.node())
+                    .setLeader(answer.leader())
+                    .setInstanceId(answer.instanceId())
+                    .setStale(answer.stale())
+                    .setRegister(wrapped(RegisterCodec.encode(answer.register())));
+            answer.contacts().forEach(contact -> proto.addContacts(RegisterCodec.toProto(contact)));
+            return new DecodedHeader(ClientHead.DESCRIPTION_FIELD_NUMBER, proto.build());
+        } else if (message instanceof ClientMessage.ChangeMembers change) {
+            return new DecodedHeader(ClientHead.WISH_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest()));
+        } else if (message instanceof ClientMessage.ChangeProgress change) {
+            return new DecodedHeader(ClientHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
+        }
+        throw new IllegalStateException("no encoding for " + message.getClass());
+    }
+
+    private static ByteString wrapped(Bytes bytes) {
+        return UnsafeByteOperations.unsafeWrap(bytes.array(), bytes.offset(), bytes.length());
+    }
+
+    private static MessageLite toProto(ClientMessage.NotLeader refusal) {
+        ClientProto.NotLeader.Builder proto = ClientProto.NotLeader.newBuilder()
+                .setId(refusal.id())
+                .setLeader(refusal.leader())
+                .setDiskFull(refusal.diskFull());
+        refusal.members().forEach((node, address) -> proto.addMembers(Values.toProto(node, address)));
+        return proto.build();
+    }
+
+    private static ClientMessage read(int kind, CodedInputStream in, Body body) throws IOException {
+        switch (kind) {
+            case ClientHead.SUBMIT_FIELD_NUMBER -> {
+                ClientProto.Submit submit = HeaderFields.readMessage(in, SUBMIT);
+                return new ClientMessage.Submit(submit.getId(), body.take(submit.getBodyBytes()));
+            }
+            case ClientHead.QUERY_FIELD_NUMBER -> {
+                ClientProto.Query query = HeaderFields.readMessage(in, QUERY);
+                return new ClientMessage.Query(
+                        query.getId(),
+                        new ReadTerms(
+                                guarantee(query),
+                                HeaderFields.notNegative("the minimum slot of a query", query.getAfterSlot()),
+                                HeaderFields.notNegative("the maximum staleness", query.getAgeNanos())),
+                        query.getKnown(),
+                        body.take(query.getBodyBytes()));
+            }
+            case ClientHead.RESULTS_FIELD_NUMBER -> {
+                return results(in, body);
+            }
+            case ClientHead.QUERY_RESULT_FIELD_NUMBER -> {
+                ClientProto.QueryResult result = HeaderFields.readMessage(in, QUERY_RESULT);
+                return new ClientMessage.QueryResult(
+                        result.getId(),
+                        fromNumber(result.getStatusValue()),
+                        body.take(result.getBodyBytes()),
+                        HeaderFields.notNegative("the slot of a response", result.getSlot()));
+            }
+            case ClientHead.NOT_LEADER_FIELD_NUMBER -> {
+                return notLeader(in);
+            }
+            case ClientHead.ROUTED_FIELD_NUMBER -> {
+                return RoutingFields.readRouted(in, body);
+            }
+            case ClientHead.LOCATE_FIELD_NUMBER -> {
+                return RoutingFields.readLocate(in);
+            }
+            case ClientHead.LOCATED_FIELD_NUMBER -> {
+                return RoutingFields.readLocated(in);
+            }
+            case ClientHead.OPERATE_FIELD_NUMBER -> {
+                return OperatorFields.readOperate(in);
+            }
+            case ClientHead.OPERATED_FIELD_NUMBER -> {
+                return OperatorFields.readOperated(in, body);
+            }
+            default -> {
+                return readOfMembers(kind, in);
+            }
+        }
+    }
+
+    private static Guarantee guarantee(ClientProto.Query query) {
+        if (!query.getLinearizable()) {
+            return Guarantee.LOCAL;
+        } else if (query.getQuorum()) {
+            return Guarantee.QUORUM;
+        }
+        return query.getLease() ? Guarantee.LEASE : Guarantee.LINEARIZABLE;
+    }
+
+    private static ClientMessage readOfMembers(int kind, CodedInputStream in) throws IOException {
+        switch (kind) {
+            case ClientHead.DESCRIBE_FIELD_NUMBER -> {
+                return new ClientMessage.Describe(
+                        HeaderFields.readMessage(in, DESCRIBE).getId());
+            }
+            case ClientHead.DESCRIPTION_FIELD_NUMBER -> {
+                MembersProto.Description answer = HeaderFields.readMessage(in, DESCRIPTION);
+                return new ClientMessage.Description(
+                        answer.getId(),
+                        Bytes.wrap(answer.getFoundingRecord().toByteArray()),
+                        HeaderFields.node("who answers", answer.getNode()),
+                        RegisterCodec.decode(Bytes.wrap(answer.getRegister().toByteArray())),
+                        RegisterCodec.contacts(answer.getContactsList()),
+                        (int) HeaderFields.notNegative("the leader's id", answer.getLeader()),
+                        answer.getInstanceId(),
+                        answer.getStale());
+            }
+            case ClientHead.WISH_FIELD_NUMBER -> {
+                return new ClientMessage.ChangeMembers(RegisterCodec.changeRequest(HeaderFields.readMessage(in, WISH)));
+            }
+            case ClientHead.PROGRESS_FIELD_NUMBER -> {
+                return new ClientMessage.ChangeProgress(RegisterCodec.progress(HeaderFields.readMessage(in, PROGRESS)));
+            }
+            default -> throw HeaderFields.unknownKind("message", kind);
+        }
+    }
+
+    // Results and addresses are decoded by hand, so that each is validated before the next is allocated.
+
+    private static ClientMessage results(CodedInputStream in, Body body) throws IOException {
+        int outer = HeaderFields.enterMessage(in);
+        List<ClientMessage.Result> results = new ArrayList<>();
+        long slot = 0;
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            if (tag == (ClientProto.Results.RESULTS_FIELD_NUMBER << 3 | DELIMITED)) {
+                results.add(result(in, body));
+            } else if (tag == (ClientProto.Results.SLOT_FIELD_NUMBER << 3 | VARINT)) {
+                slot = HeaderFields.notNegative("the slot of a response", in.readInt64());
+            } else {
+                HeaderFields.skip(in, tag);
+            }
+        }
+        HeaderFields.endMessage(in, outer);
+        return new ClientMessage.Results(results, slot);
+    }
+
+    private static ClientMessage.Result result(CodedInputStream in, Body body) throws IOException {
+        int outer = HeaderFields.enterMessage(in);
+        long session = 0;
+        long sequence = 0;
+        int status = 0;
+        int bodyBytes = 0;
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            switch (tag) {
+                case ClientProto.Result.SESSION_FIELD_NUMBER << 3 | FIXED64 -> session = in.readFixed64();
+                case ClientProto.Result.SEQUENCE_FIELD_NUMBER << 3 | VARINT -> sequence = in.readInt64();
+                case ClientProto.Result.STATUS_FIELD_NUMBER << 3 | VARINT -> status = in.readEnum();
+                case ClientProto.Result.BODY_BYTES_FIELD_NUMBER << 3 | VARINT -> bodyBytes = in.readInt32();
+                default -> HeaderFields.skip(in, tag);
+            }
+        }
+        HeaderFields.endMessage(in, outer);
+        return new ClientMessage.Result(
+                session, HeaderFields.notNegative("a sequence", sequence), fromNumber(status), body.take(bodyBytes));
+    }
+
+    private static ClientMessage notLeader(CodedInputStream in) throws IOException {
+        int outer = HeaderFields.enterMessage(in);
+        long id = 0;
+        int leader = 0;
+        Map<Integer, String> members = new HashMap<>();
+        String diskFull = "";
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            switch (tag) {
+                case ClientProto.NotLeader.ID_FIELD_NUMBER << 3 | VARINT -> id = in.readInt64();
+                case ClientProto.NotLeader.LEADER_FIELD_NUMBER << 3 | VARINT -> leader = in.readInt32();
+                case ClientProto.NotLeader.MEMBERS_FIELD_NUMBER << 3 | DELIMITED -> {
+                    BootstrapConfig.Founder member = Values.readAddress(in);
+                    members.put(member.node(), member.address());
+                    if (members.size() > Configuration.MEMBERS_MAX) {
+                        throw HeaderFields.bad("more than " + Configuration.MEMBERS_MAX + " members");
+                    }
+                }
+                case ClientProto.NotLeader.DISK_FULL_FIELD_NUMBER << 3 | DELIMITED ->
+                    diskFull = PeerText.oneLine(in.readStringRequireUtf8());
+                default -> HeaderFields.skip(in, tag);
+            }
+        }
+        HeaderFields.endMessage(in, outer);
+        return new ClientMessage.NotLeader(
+                id, (int) HeaderFields.notNegative("the leader's id", leader), members, diskFull);
+    }
+
+    static int toNumber(Status status) {
+        return switch (status) {
+            case OK -> ClientProto.Status.STATUS_OK_VALUE;
+            case OVERLOADED -> ClientProto.Status.STATUS_OVERLOADED_VALUE;
+            case OUTSIDE_WINDOW -> ClientProto.Status.STATUS_OUTSIDE_WINDOW_VALUE;
+            case SESSION_EXPIRED -> ClientProto.Status.STATUS_SESSION_EXPIRED_VALUE;
+            case ALREADY_ACKNOWLEDGED -> ClientProto.Status.STATUS_ALREADY_ACKNOWLEDGED_VALUE;
+            case UNKNOWN -> ClientProto.Status.STATUS_UNKNOWN_VALUE;
+            case QUERY_FAILED -> ClientProto.Status.STATUS_QUERY_FAILED_VALUE;
+            case STOPPED -> ClientProto.Status.STATUS_STOPPED_VALUE;
+            case REFUSED -> ClientProto.Status.STATUS_REFUSED_VALUE;
+        };
+    }
+
+    static Status fromNumber(int number) throws WireException {
+        return switch (number) {
+            case ClientProto.Status.STATUS_OK_VALUE -> Status.OK;
+            case ClientProto.Status.STATUS_OVERLOADED_VALUE -> Status.OVERLOADED;
+            case ClientProto.Status.STATUS_OUTSIDE_WINDOW_VALUE -> Status.OUTSIDE_WINDOW;
+            case ClientProto.Status.STATUS_SESSION_EXPIRED_VALUE -> Status.SESSION_EXPIRED;
+            case ClientProto.Status.STATUS_ALREADY_ACKNOWLEDGED_VALUE -> Status.ALREADY_ACKNOWLEDGED;
+            case ClientProto.Status.STATUS_UNKNOWN_VALUE -> Status.UNKNOWN;
+            case ClientProto.Status.STATUS_QUERY_FAILED_VALUE -> Status.QUERY_FAILED;
+            case ClientProto.Status.STATUS_STOPPED_VALUE -> Status.STOPPED;
+            case ClientProto.Status.STATUS_REFUSED_VALUE -> Status.REFUSED;
+            default -> throw HeaderFields.unknownKind("status", number);
+        };
+    }
+}

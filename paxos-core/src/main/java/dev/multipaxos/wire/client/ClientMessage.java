@@ -1,0 +1,374 @@
+package dev.multipaxos.wire.client;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.wire.ChangeRequest;
+import dev.multipaxos.wire.ChangeStatus;
+import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.Digest;
+import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.wire.stored.LogPart;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * A message between a remote client and the member that serves it. These messages never reach the consensus protocol.
+ */
+public sealed interface ClientMessage {
+
+    /**
+     * Submits all commands that the client has queued since its last flush. The leader proposes them. Any other member
+     * responds with {@link NotLeader}, in which case none of the commands entered a slot.
+     *
+     * @param id the request id, which increases with each frame
+     * @param commands the commands, in the layout of {@link Commands}
+     */
+    record Submit(long id, Bytes commands) implements ClientMessage {}
+
+    /**
+     * A read request.
+     *
+     * @param id the request id, chosen by the client
+     * @param terms the freshness requirements
+     * @param known 0 for an ordinary read. Otherwise the {@link Digest} of the result that the client already has; the
+     *     member then responds when the result changes, or with {@link Status#UNKNOWN} after a few seconds without a
+     *     change
+     * @param query the application's bytes, for {@code StateMachine.query}
+     */
+    record Query(long id, ReadTerms terms, long known, Bytes query) implements ClientMessage {
+        /** Creates an ordinary read that specifies only a consistency guarantee. */
+        public Query(long id, ReadTerms.Guarantee guarantee, Bytes query) {
+            this(id, new ReadTerms(guarantee), 0, query);
+        }
+    }
+
+    /** The outcome of a command or query. */
+    enum Status {
+        /** The request was executed, and the payload is the result. */
+        OK,
+        /** The request was definitely not executed, because the member's queues are full. */
+        OVERLOADED,
+        /**
+         * The command was definitely not executed, because its sequence number is more than a session window ahead of
+         * the lowest pending one.
+         */
+        OUTSIDE_WINDOW,
+        /**
+         * The session is unknown or has expired. The command may have been executed, unless this was its first
+         * submission.
+         */
+        SESSION_EXPIRED,
+        /** The command was executed earlier, and the client has already acknowledged its result. */
+        ALREADY_ACKNOWLEDGED,
+        /**
+         * The outcome is unknown, because the member stopped waiting. The command may be retried in the same session.
+         */
+        UNKNOWN,
+        /**
+         * The query failed or the state machine does not support queries, or a command was executed but its result
+         * cannot be encoded or is too large for a frame. The payload is the reason, as text.
+         */
+        QUERY_FAILED,
+        /** The group has stopped on this member. The client should try another member. */
+        STOPPED,
+        /**
+         * The command was definitely not executed, because the cluster cannot accept it. The payload is the reason, as
+         * text.
+         */
+        REFUSED
+    }
+
+    /**
+     * The outcome of one command.
+     *
+     * @param session the command's session
+     * @param sequence the command's sequence number
+     * @param status the outcome
+     * @param payload the state machine's result; for a newly opened session, its id as 8 big-endian bytes
+     */
+    record Result(long session, long sequence, Status status, Bytes payload) {}
+
+    /**
+     * The outcomes of all commands that have completed since the member's last flush.
+     *
+     * @param results one result per command
+     * @param slot a replica that has applied this slot reflects all these commands; 0 if the member does not report it
+     */
+    record Results(List<Result> results, long slot) implements ClientMessage {
+        /** Makes an immutable copy of the list. */
+        public Results {
+            results = List.copyOf(results);
+        }
+
+        /** Creates the response for commands that were not executed. */
+        public Results(List<Result> results) {
+            this(results, 0);
+        }
+    }
+
+    /**
+     * The outcome of a query.
+     *
+     * @param id the request id
+     * @param status the outcome
+     * @param payload the result
+     * @param slot the last applied slot when the query ran; 0 if the query has no result or the member does not report
+     *     the slot
+     */
+    record QueryResult(long id, Status status, Bytes payload, long slot) implements ClientMessage {
+        /** Creates the response for a query that has no result. */
+        public QueryResult(long id, Status status, Bytes payload) {
+            this(id, status, payload, 0);
+        }
+    }
+
+    /**
+     * Requests a member's identity and its view of the membership, which a node needs to join the cluster. Any member
+     * can respond. While the connection lasts, the member also sends a client an update with id 0 whenever the members
+     * or their addresses change.
+     *
+     * @param id the request id, chosen by the sender
+     */
+    record Describe(long id) implements ClientMessage {}
+
+    /**
+     * The response to {@link Describe}.
+     *
+     * @param id the request id
+     * @param foundingRecord the cluster's encoded bootstrap configuration
+     * @param node the id of the responding node
+     * @param register the membership state, as far as the member has applied the log
+     * @param contacts the addresses of the nodes
+     * @param leader the leader known to the member, or 0
+     * @param instanceId the member's {@link InstanceId}
+     * @param stale whether the node knows no leader or is still catching up, so that the membership may be out of date
+     */
+    record Description(
+            long id,
+            Bytes foundingRecord,
+            int node,
+            Register register,
+            List<Contact> contacts,
+            int leader,
+            long instanceId,
+            boolean stale)
+            implements ClientMessage {
+        /** Makes an immutable copy of the list. */
+        public Description {
+            contacts = List.copyOf(contacts);
+        }
+
+        /** Creates the response of a version that reports neither an instance id nor staleness. */
+        public Description(
+                long id, Bytes foundingRecord, int node, Register register, List<Contact> contacts, int leader) {
+            this(id, foundingRecord, node, register, contacts, leader, InstanceId.UNKNOWN, false);
+        }
+
+        /** Creates a response that reports no leader. */
+        public Description(long id, Bytes foundingRecord, int node, Register register, List<Contact> contacts) {
+            this(id, foundingRecord, node, register, contacts, 0);
+        }
+
+        /** {@return the slot of the last membership change known to the member, or 0 for the initial membership} */
+        public long version() {
+            return register.version();
+        }
+
+        /** {@return the id of the first membership change known to the member, or 0 if there is none} */
+        public long firstChange() {
+            return register.firstChange();
+        }
+
+        /** {@return the members' ids, ascending} */
+        public Set<Integer> members() {
+            return register.members().nodes();
+        }
+
+        /** {@return whether the node was a member and has been removed} */
+        public boolean isRemoved(int node) {
+            return register.isRemoved(node);
+        }
+
+        /** {@return the members' addresses by id} Members whose address is unknown are omitted. */
+        public Map<Integer, String> addresses() {
+            Map<Integer, String> addresses = new TreeMap<>();
+            for (Contact contact : contacts) {
+                if (register.members().contains(contact.node())) {
+                    addresses.put(contact.node(), contact.address());
+                }
+            }
+            return addresses;
+        }
+
+        /** {@return whether the last change has taken effect and the members that it removed are no longer needed} */
+        public boolean isSettled() {
+            return register.isSettled();
+        }
+
+        /**
+         * Checks whether a specific membership change is complete.
+         *
+         * @param change the id of the change
+         * @return whether the change has taken effect and the members that it removed are no longer needed
+         */
+        public boolean isSettled(long change) {
+            long slot = register.slotOf(change);
+            return slot != 0 && (slot != register.version() || register.isSettled());
+        }
+    }
+
+    /**
+     * Requests a membership change. The leader responds with {@link ChangeProgress}. Any other member responds with a
+     * {@link NotLeader} whose id is 0.
+     *
+     * @param changeRequest the requested change
+     */
+    record ChangeMembers(ChangeRequest changeRequest) implements ClientMessage {}
+
+    /**
+     * The response to {@link ChangeMembers}.
+     *
+     * @param progress the progress of the change
+     */
+    record ChangeProgress(ChangeStatus progress) implements ClientMessage {}
+
+    /**
+     * Reports that the member is not the leader, so no part of the request was executed. It is also sent unsolicited
+     * when the leader changes.
+     *
+     * @param id the id of the rejected {@link Submit} or {@link Query}; 0 if the message is only a notification
+     * @param leader the leader known to the member, or 0
+     * @param members every member's address, as {@code host:port}, by node id
+     * @param diskFull a human-readable description of the full disks, if the member could not accept commands even as
+     *     leader and knows no member that could; otherwise empty
+     */
+    record NotLeader(long id, int leader, Map<Integer, String> members, String diskFull) implements ClientMessage {
+        /**
+         * Makes an immutable, sorted copy of the map. The order of {@code Map.copyOf} would differ between processes.
+         */
+        public NotLeader {
+            members = Collections.unmodifiableMap(new TreeMap<>(members));
+        }
+
+        /** Creates a response that reports no full disk. */
+        public NotLeader(long id, int leader, Map<Integer, String> members) {
+            this(id, leader, members, "");
+        }
+    }
+
+    /** An admin operation, which any member can be asked to perform. */
+    enum Task {
+        /** Return the member's status. */
+        STATUS,
+        /** Transfer leadership. */
+        HAND_OVER,
+        /** Ensure that a snapshot includes the given slot, and return the snapshot's identity. */
+        SNAPSHOT,
+        /** Return a part of a snapshot. */
+        SNAPSHOT_PART,
+        /** Return the chosen values starting at a slot. */
+        LOG,
+        /**
+         * Pass a linearizable read barrier, and return the last executed slot. A member that does not know this task
+         * treats it as {@link #STATUS}.
+         */
+        READ_INDEX,
+        /**
+         * Finish the key rotation. {@code slot} is a token that identifies the rotation, and {@code bytes} is its
+         * deadline in milliseconds. The response is {@code UNKNOWN} until the rotation has ended.
+         */
+        ROTATE_KEYS
+    }
+
+    /**
+     * An admin request. The member responds with {@link Operated}.
+     *
+     * @param id the request id, chosen by the sender
+     * @param task the operation
+     * @param node for {@code HAND_OVER}, the new leader, or 0 for the most up-to-date member
+     * @param slot for {@code SNAPSHOT}, a slot that the snapshot must include; for {@code SNAPSHOT_PART}, the
+     *     snapshot's last slot; for {@code LOG}, the first requested slot
+     * @param bytes for {@code SNAPSHOT_PART}, the size of the complete snapshot
+     * @param checksum for {@code SNAPSHOT_PART}, the checksum of the complete snapshot
+     * @param offset for {@code SNAPSHOT_PART}, the offset of the part
+     * @param maxBytes for {@code SNAPSHOT_PART} and {@code LOG}, the approximate maximum size of the response
+     */
+    record Operate(long id, Task task, int node, long slot, long bytes, int checksum, long offset, int maxBytes)
+            implements ClientMessage {
+
+        /** Creates a request that needs only a node and a slot. */
+        public Operate(Task task, int node, long slot) {
+            this(1, task, node, slot, 0, 0, 0, 0);
+        }
+    }
+
+    /**
+     * The response to {@link Operate}.
+     *
+     * @param id the request id
+     * @param status the outcome. {@code UNKNOWN} means that the operation is still running and the request should be
+     *     repeated, {@code OVERLOADED} that the member is busy, {@code OUTSIDE_WINDOW} that the log starts at a later
+     *     slot, and {@code REFUSED} that the operator is not authorized
+     * @param slot for {@code HAND_OVER}, the id of the new leader; for {@code SNAPSHOT}, the snapshot's last slot; for
+     *     {@code LOG}, the last slot whose chosen value the member can provide
+     * @param bytes for {@code SNAPSHOT}, the snapshot's size
+     * @param checksum for {@code SNAPSHOT}, the snapshot's checksum
+     * @param body a status, a part of a snapshot, or a {@link LogPart}; on failure, a human-readable reason
+     */
+    record Operated(long id, Status status, long slot, long bytes, int checksum, Bytes body) implements ClientMessage {
+
+        /** Creates a response that explains why the operation failed or has not finished. */
+        public Operated(long id, Status status, String why) {
+            this(id, status, 0, 0, 0, Bytes.utf8(why));
+        }
+    }
+
+    /**
+     * Wraps a frame that is sent to or from one of a host's groups.
+     *
+     * @param group the group id, which is never reused by a later group with the same name
+     * @param frame a head and a body, as between a client and a member; empty to make the group forget the client
+     */
+    record Routed(int group, Bytes frame) implements ClientMessage {}
+
+    /**
+     * Asks a host for the location of a group. The host responds with {@link Located}.
+     *
+     * @param id the request id, chosen by the sender
+     * @param name the group's name
+     */
+    record Locate(long id, String name) implements ClientMessage {}
+
+    /** The state of a group on one host. */
+    enum Presence {
+        /** The group does not run on the host, or has not started yet. */
+        ABSENT,
+        /** The group is running on the host. */
+        RUNS,
+        /** A failure has stopped the group on the host. */
+        STOPPED
+    }
+
+    /**
+     * The response to {@link Locate}. It may be out of date, unless it reports that the group does not exist.
+     *
+     * @param id the request id
+     * @param group the group id; 0 if no group had that name at some time after the request arrived
+     * @param hosts the hosts of the group, or its hosts after the move if it is being moved
+     * @param presence the state of the group on the responding host
+     * @param leader the host that leads the group; 0 if the responding host does not know
+     * @param mindsSessions whether the group runs on the responding host with a state machine that is notified when a
+     *     session ends
+     */
+    record Located(long id, int group, List<Integer> hosts, Presence presence, int leader, boolean mindsSessions)
+            implements ClientMessage {
+        /** Makes an immutable copy of the list. */
+        public Located {
+            hosts = List.copyOf(hosts);
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package dev.multipaxos.wire.peer;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.ChangeRequest;
+import dev.multipaxos.wire.ChangeStatus;
+import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.Contact;
+import java.util.List;
+import java.util.OptionalLong;
+
+/**
+ * A message between members that bypasses the consensus protocol. These messages forward commands and reads on behalf
+ * of callers, transfer snapshots, and confirm storage identities.
+ */
+public sealed interface ControlMessage {
+
+    /**
+     * Commands for the leader to propose. They are never forwarded a second time. The sender learns the outcome by
+     * applying the log itself.
+     * @param id the request id, chosen by the sender
+     * @param commands the commands, in the layout of {@link Commands}
+     */
+    record Forward(long id, Bytes commands) implements ControlMessage {}
+
+    /**
+     * A {@link Forward} was rejected before any of its commands entered a slot.
+     * @param id the id of the forward
+     * @param overloaded true if the rejecting node leads but its queues are full; false if it does not lead
+     * @param leader the leader known to the rejecting node, or 0
+     */
+    record ForwardRefused(long id, boolean overloaded, int leader) implements ControlMessage {}
+
+    /**
+     * One command of a {@link Forward} was permanently rejected and did not enter the log.
+     * @param forward the id of the forward
+     * @param session the command's session
+     * @param sequence the command's sequence number
+     * @param why a human-readable reason
+     */
+    record CommandRefused(long forward, long session, long sequence, String why) implements ControlMessage {}
+
+    /**
+     * Requests the slot after which a linearizable read may run.
+     * @param id the request id, chosen by the sender
+     */
+    record ReadIndex(long id) implements ControlMessage {}
+
+    /**
+     * The response to {@link ReadIndex}.
+     * @param id the request id
+     * @param ready true if {@code slot} is valid; false if the responding node does not lead
+     * @param slot the slot after which the read may run
+     * @param leader the leader known to the responding node, or 0
+     */
+    record ReadIndexReply(long id, boolean ready, long slot, int leader) implements ControlMessage {}
+
+    /**
+     * Identifies a snapshot of the group. Members may serialize the same state differently, so chunks can be combined
+     * only if all fields are equal.
+     * @param slot the last slot whose effects the snapshot includes
+     * @param bytes the size in bytes
+     * @param checksum the CRC-32C of all bytes
+     */
+    record SnapshotId(long slot, long bytes, int checksum) {}
+
+    /** Offers a snapshot because the sender's log no longer contains the requested slots. */
+    record SnapshotOffer(SnapshotId id) implements ControlMessage {}
+
+    /**
+     * Requests a chunk of a snapshot. The response, if any, is a {@link SnapshotChunk} or a {@link SnapshotGone}.
+     * @param id the snapshot
+     * @param offset the first byte requested
+     * @param maxBytes the maximum chunk size; 0 requests no data and signals that the sender still needs the log after
+     *     the snapshot
+     */
+    record SnapshotRequest(SnapshotId id, long offset, int maxBytes) implements ControlMessage {}
+
+    /** A chunk of a snapshot, starting at byte {@code offset}. */
+    record SnapshotChunk(SnapshotId id, long offset, Bytes bytes) implements ControlMessage {}
+
+    /** The sender no longer has the requested snapshot. */
+    record SnapshotGone(SnapshotId id) implements ControlMessage {}
+
+    /**
+     * A witness requests a snapshot so that it can truncate its log. The response, if any, is a {@link SnapshotOffer}.
+     * @param fromSlot the slot that the snapshot must at least cover
+     */
+    record SnapshotWanted(long fromSlot) implements ControlMessage {}
+
+    /**
+     * Asks the leader to transfer leadership. The sender learns of the new leader in the same way as all other members.
+     * @param to the new leader; 0 for the most up-to-date member
+     */
+    record HandOver(int to) implements ControlMessage {}
+
+    /**
+     * The response to {@link HandOver} if the sender remains the leader.
+     * @param to the target of the request
+     * @param why a human-readable reason
+     */
+    record HandOverRefused(int to, String why) implements ControlMessage {}
+
+    /**
+     * Reports whether the sender's disk is too full to accept values. Sent on each change, and periodically while the
+     * disk is full.
+     * @param why a human-readable description; empty if the disk is no longer full
+     */
+    record DiskFull(String why) implements ControlMessage {}
+
+    /**
+     * A digest of the sender's state machine results over an interval of the log, used to detect divergence.
+     * @param upTo the last slot of the interval
+     * @param program a fingerprint of the build; digests with different fingerprints are not compared
+     * @param commands the number of commands whose results are hashed; 0 if results are not covered
+     * @param answers the checksum of these results
+     * @param marks the last 2 bytes of the running checksum, sampled at regular intervals at most {@link #MARKS_MAX}
+     *     times
+     * @param state the digest of the state after the interval, if the application provides one
+     */
+    record CopyDigest(long upTo, long program, long commands, long answers, Bytes marks, OptionalLong state)
+            implements ControlMessage {
+        /** The maximum number of marks, chosen so that they fit in the smallest permitted frame. */
+        public static final int MARKS_MAX = 1_024;
+    }
+
+    /**
+     * Asks whether the receiver has durably recorded the sender's storage id. An initial member repeats the request
+     * until enough peers confirm.
+     */
+    record PinRequest() implements ControlMessage {}
+
+    /**
+     * The positive response to {@link PinRequest}. It is sent only after the storage id is durable on the sender's
+     * disk.
+     * @param storageId the receiver's storage
+     */
+    record PinReply(long storageId) implements ControlMessage {}
+
+    /** The node addresses known to the sender. Sent on each new connection to a peer that supports this message. */
+    record Addresses(List<Contact> contacts) implements ControlMessage {
+        /** Copies the list. */
+        public Addresses {
+            contacts = List.copyOf(contacts);
+        }
+    }
+
+    /** Asks the leader for a membership change. Repeated until the change is complete or cancelled. */
+    record ChangeMembers(ChangeRequest changeRequest) implements ControlMessage {}
+
+    /** The leader's response to {@link ChangeMembers}, with the progress of the change. */
+    record ChangeProgress(ChangeStatus progress) implements ControlMessage {}
+}

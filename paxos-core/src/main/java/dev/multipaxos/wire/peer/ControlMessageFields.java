@@ -1,0 +1,228 @@
+package dev.multipaxos.wire.peer;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Parser;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.Body;
+import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.RegisterCodec;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.proto.MembersProto;
+import dev.multipaxos.wire.proto.PeerProto;
+import dev.multipaxos.wire.proto.PeerProto.PeerHead;
+import java.io.IOException;
+import java.util.OptionalLong;
+
+/**
+ * Encodes and decodes {@link ControlMessage} messages in the heads of peer frames. {@link SnapshotFields} handles the snapshot
+ * transfer messages.
+ */
+final class ControlMessageFields {
+    private static final Parser<PeerProto.Forward> FORWARD = HeaderFields.parser(PeerProto.Forward.parser());
+    private static final Parser<PeerProto.ForwardRefused> FORWARD_REFUSED =
+            HeaderFields.parser(PeerProto.ForwardRefused.parser());
+    private static final Parser<PeerProto.ReadIndex> READ_INDEX = HeaderFields.parser(PeerProto.ReadIndex.parser());
+    private static final Parser<PeerProto.ReadIndexReply> READ_INDEX_REPLY =
+            HeaderFields.parser(PeerProto.ReadIndexReply.parser());
+
+    private static final Parser<PeerProto.HandOver> HAND_OVER = HeaderFields.parser(PeerProto.HandOver.parser());
+    private static final Parser<PeerProto.HandOverRefused> HAND_OVER_REFUSED =
+            HeaderFields.parser(PeerProto.HandOverRefused.parser());
+    private static final Parser<PeerProto.DiskFull> DISK_FULL = HeaderFields.parser(PeerProto.DiskFull.parser());
+    private static final Parser<PeerProto.CopyDigest> COPY_DIGEST = HeaderFields.parser(PeerProto.CopyDigest.parser());
+    private static final Parser<PeerProto.PinRequest> PIN_REQUEST = HeaderFields.parser(PeerProto.PinRequest.parser());
+    private static final Parser<PeerProto.PinReply> PIN_REPLY = HeaderFields.parser(PeerProto.PinReply.parser());
+
+    private static final Parser<MembersProto.Wish> WISH = HeaderFields.parser(MembersProto.Wish.parser());
+    private static final Parser<MembersProto.Progress> PROGRESS = HeaderFields.parser(MembersProto.Progress.parser());
+
+    private ControlMessageFields() {}
+
+    static DecodedHeader of(ControlMessage controlMessage) {
+        if (controlMessage instanceof ControlMessage.Forward forward) {
+            return new DecodedHeader(
+                    PeerHead.FORWARD_FIELD_NUMBER,
+                    PeerProto.Forward.newBuilder()
+                            .setId(forward.id())
+                            .setBodyBytes(forward.commands().length())
+                            .build());
+        } else if (controlMessage instanceof ControlMessage.ForwardRefused refused) {
+            return new DecodedHeader(
+                    PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
+                    PeerProto.ForwardRefused.newBuilder()
+                            .setId(refused.id())
+                            .setOverloaded(refused.overloaded())
+                            .setLeader(refused.leader())
+                            .build());
+        } else if (controlMessage instanceof ControlMessage.CommandRefused refused) {
+            return new DecodedHeader(
+                    PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
+                    PeerProto.ForwardRefused.newBuilder()
+                            .setId(-refused.forward())
+                            .setSession(refused.session())
+                            .setSequence(refused.sequence())
+                            .setWhy(refused.why())
+                            .build());
+        } else if (controlMessage instanceof ControlMessage.ReadIndex question) {
+            return new DecodedHeader(
+                    PeerHead.READ_INDEX_FIELD_NUMBER,
+                    PeerProto.ReadIndex.newBuilder().setId(question.id()).build());
+        } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
+            return new DecodedHeader(
+                    PeerHead.READ_INDEX_REPLY_FIELD_NUMBER,
+                    PeerProto.ReadIndexReply.newBuilder()
+                            .setId(reply.id())
+                            .setReady(reply.ready())
+                            .setSlot(reply.slot())
+                            .setLeader(reply.leader())
+                            .build());
+        } else if (controlMessage instanceof ControlMessage.HandOver wanted) {
+            return new DecodedHeader(
+                    PeerHead.HAND_OVER_FIELD_NUMBER,
+                    PeerProto.HandOver.newBuilder().setTo(wanted.to()).build());
+        } else if (controlMessage instanceof ControlMessage.HandOverRefused refused) {
+            return new DecodedHeader(
+                    PeerHead.HAND_OVER_REFUSED_FIELD_NUMBER,
+                    PeerProto.HandOverRefused.newBuilder()
+                            .setTo(refused.to())
+                            .setWhy(refused.why())
+                            .build());
+        }
+        return ofStorages(controlMessage);
+    }
+
+    private static DecodedHeader ofStorages(ControlMessage controlMessage) {
+        if (controlMessage instanceof ControlMessage.DiskFull full) {
+            return new DecodedHeader(
+                    PeerHead.DISK_FULL_FIELD_NUMBER,
+                    PeerProto.DiskFull.newBuilder().setWhy(full.why()).build());
+        } else if (controlMessage instanceof ControlMessage.CopyDigest digest) {
+            return new DecodedHeader(
+                    PeerHead.COPY_DIGEST_FIELD_NUMBER,
+                    PeerProto.CopyDigest.newBuilder()
+                            .setUpTo(digest.upTo())
+                            .setProgram(digest.program())
+                            .setCommands(digest.commands())
+                            .setAnswers(digest.answers())
+                            .setMarks(ByteString.copyFrom(digest.marks().toArray()))
+                            .setHasState(digest.state().isPresent())
+                            .setState(digest.state().orElse(0))
+                            .build());
+        } else if (controlMessage instanceof ControlMessage.PinRequest) {
+            return new DecodedHeader(PeerHead.PIN_REQUEST_FIELD_NUMBER, PeerProto.PinRequest.getDefaultInstance());
+        } else if (controlMessage instanceof ControlMessage.PinReply reply) {
+            return new DecodedHeader(
+                    PeerHead.PIN_REPLY_FIELD_NUMBER,
+                    PeerProto.PinReply.newBuilder()
+                            .setStorageId(reply.storageId())
+                            .build());
+        }
+        return ofMembers(controlMessage);
+    }
+
+    private static DecodedHeader ofMembers(ControlMessage controlMessage) {
+        if (controlMessage instanceof ControlMessage.Addresses addresses) {
+            MembersProto.Contacts.Builder known = MembersProto.Contacts.newBuilder();
+            addresses.contacts().forEach(contact -> known.addContacts(RegisterCodec.toProto(contact)));
+            return new DecodedHeader(PeerHead.CONTACTS_FIELD_NUMBER, known.build());
+        } else if (controlMessage instanceof ControlMessage.ChangeMembers change) {
+            return new DecodedHeader(PeerHead.WISH_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest()));
+        } else if (controlMessage instanceof ControlMessage.ChangeProgress change) {
+            return new DecodedHeader(PeerHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
+        }
+        return SnapshotFields.of(controlMessage);
+    }
+
+    static ControlMessage read(int kind, CodedInputStream in, Body body) throws IOException {
+        switch (kind) {
+            case PeerHead.FORWARD_FIELD_NUMBER -> {
+                PeerProto.Forward forward = HeaderFields.readMessage(in, FORWARD);
+                return new ControlMessage.Forward(forward.getId(), body.take(forward.getBodyBytes()));
+            }
+            case PeerHead.FORWARD_REFUSED_FIELD_NUMBER -> {
+                PeerProto.ForwardRefused refused = HeaderFields.readMessage(in, FORWARD_REFUSED);
+                if (refused.getSequence() != 0) {
+                    return new ControlMessage.CommandRefused(
+                            -refused.getId(),
+                            refused.getSession(),
+                            HeaderFields.notNegative("a sequence", refused.getSequence()),
+                            PeerText.oneLine(refused.getWhy()));
+                }
+                return new ControlMessage.ForwardRefused(
+                        refused.getId(), refused.getOverloaded(), leader(refused.getLeader()));
+            }
+            case PeerHead.READ_INDEX_FIELD_NUMBER -> {
+                return new ControlMessage.ReadIndex(
+                        HeaderFields.readMessage(in, READ_INDEX).getId());
+            }
+            case PeerHead.READ_INDEX_REPLY_FIELD_NUMBER -> {
+                PeerProto.ReadIndexReply reply = HeaderFields.readMessage(in, READ_INDEX_REPLY);
+                return new ControlMessage.ReadIndexReply(
+                        reply.getId(),
+                        reply.getReady(),
+                        HeaderFields.notNegative("the slot to read after", reply.getSlot()),
+                        leader(reply.getLeader()));
+            }
+            case PeerHead.HAND_OVER_FIELD_NUMBER -> {
+                return new ControlMessage.HandOver(
+                        leader(HeaderFields.readMessage(in, HAND_OVER).getTo()));
+            }
+            case PeerHead.HAND_OVER_REFUSED_FIELD_NUMBER -> {
+                PeerProto.HandOverRefused refused = HeaderFields.readMessage(in, HAND_OVER_REFUSED);
+                return new ControlMessage.HandOverRefused(leader(refused.getTo()), PeerText.oneLine(refused.getWhy()));
+            }
+            case PeerHead.DISK_FULL_FIELD_NUMBER -> {
+                return new ControlMessage.DiskFull(
+                        PeerText.oneLine(HeaderFields.readMessage(in, DISK_FULL).getWhy()));
+            }
+            case PeerHead.COPY_DIGEST_FIELD_NUMBER -> {
+                return digest(HeaderFields.readMessage(in, COPY_DIGEST));
+            }
+            case PeerHead.PIN_REQUEST_FIELD_NUMBER -> {
+                HeaderFields.readMessage(in, PIN_REQUEST);
+                return new ControlMessage.PinRequest();
+            }
+            case PeerHead.PIN_REPLY_FIELD_NUMBER -> {
+                return new ControlMessage.PinReply(
+                        HeaderFields.readMessage(in, PIN_REPLY).getStorageId());
+            }
+            case PeerHead.CONTACTS_FIELD_NUMBER -> {
+                int outer = HeaderFields.enterMessage(in);
+                ControlMessage.Addresses addresses = new ControlMessage.Addresses(RegisterCodec.readContacts(in));
+                HeaderFields.endMessage(in, outer);
+                return addresses;
+            }
+            case PeerHead.WISH_FIELD_NUMBER -> {
+                return new ControlMessage.ChangeMembers(
+                        RegisterCodec.changeRequest(HeaderFields.readMessage(in, WISH)));
+            }
+            case PeerHead.PROGRESS_FIELD_NUMBER -> {
+                return new ControlMessage.ChangeProgress(
+                        RegisterCodec.progress(HeaderFields.readMessage(in, PROGRESS)));
+            }
+            default -> {
+                return SnapshotFields.read(kind, in, body);
+            }
+        }
+    }
+
+    private static ControlMessage.CopyDigest digest(PeerProto.CopyDigest proto) throws WireException {
+        int marksBytes = proto.getMarks().size();
+        if (marksBytes % Short.BYTES != 0 || marksBytes > ControlMessage.CopyDigest.MARKS_MAX * Short.BYTES) {
+            throw HeaderFields.bad("a digest with " + marksBytes + " bytes of marks");
+        }
+        return new ControlMessage.CopyDigest(
+                HeaderFields.slot(proto.getUpTo()),
+                proto.getProgram(),
+                HeaderFields.notNegative("the number of commands", proto.getCommands()),
+                proto.getAnswers(),
+                Bytes.wrap(proto.getMarks().toByteArray()),
+                proto.getHasState() ? OptionalLong.of(proto.getState()) : OptionalLong.empty());
+    }
+
+    private static int leader(int node) throws WireException {
+        return (int) HeaderFields.notNegative("the leader's id", node);
+    }
+}

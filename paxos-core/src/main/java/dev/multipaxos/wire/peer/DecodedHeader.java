@@ -1,0 +1,20 @@
+package dev.multipaxos.wire.peer;
+
+import com.google.protobuf.MessageLite;
+import dev.multipaxos.wire.HeaderWriter;
+
+/**
+ * The message in a head, for kinds that are too rare to be worth encoding by hand.
+ *
+ * @param kind the number of the field that holds the message
+ * @param content the generated message
+ */
+public record DecodedHeader(int kind, MessageLite content) {
+
+    /** Writes the message as a field of a head. */
+    public void writeTo(HeaderWriter out) {
+        int field = out.begin(kind);
+        out.fields(content);
+        out.end(field);
+    }
+}

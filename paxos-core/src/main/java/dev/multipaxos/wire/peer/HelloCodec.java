@@ -1,0 +1,178 @@
+package dev.multipaxos.wire.peer;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.RegisterCodec;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.proto.HandshakeProto.ClientGreeting;
+import dev.multipaxos.wire.proto.HandshakeProto.Greeting;
+import dev.multipaxos.wire.proto.HandshakeProto.MemberGreeting;
+import dev.multipaxos.wire.proto.HandshakeProto.Refusal;
+import dev.multipaxos.wire.proto.HandshakeProto.RefusalCause;
+import dev.multipaxos.wire.stored.RestartPoint;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes and decodes the handshake, which is the first frame of a connection in each direction. Stateless and
+ * thread-safe.
+ */
+public final class HelloCodec {
+    private static final Parser<Greeting> GREETING = HeaderFields.parser(Greeting.parser());
+
+    private HelloCodec() {}
+
+    /** Encodes a handshake as a complete frame. */
+    public static Bytes encode(Hello hello) {
+        return Bytes.wrap(toProto(hello).toByteArray());
+    }
+
+    private static Greeting toProto(Hello hello) {
+        if (hello instanceof Hello.Member member) {
+            Bytes foundation = member.foundingRecord();
+            MemberGreeting.Builder greeting = MemberGreeting.newBuilder()
+                    .setCluster(member.cluster())
+                    .setGroup(member.group())
+                    .setFrom(member.from())
+                    .setTo(member.to())
+                    .setStorageId(member.storageId())
+                    .setBootCount(member.bootCount())
+                    .setPosition(member.position())
+                    .setFoundingRecord(UnsafeByteOperations.unsafeWrap(
+                            foundation.array(), foundation.offset(), foundation.length()))
+                    .setLifeId(member.lifeId())
+                    .setLevel(member.levels().level())
+                    .setVersion(member.levels().version())
+                    .setValueBytesMax(member.levels().valueBytes())
+                    .setFrameBytesMax(member.levels().frameBytes())
+                    .setAddress(member.address())
+                    .setPriority(member.priority())
+                    .setKind(member.kind().number())
+                    .setFirstChange(member.firstChange())
+                    .setZone(member.zone())
+                    .setInstanceId(member.instanceId());
+            RestartPoint restartPoint = member.restartPoint();
+            if (restartPoint != null) {
+                greeting.setRestartPoint(restartPoint.toProto());
+            }
+            return Greeting.newBuilder()
+                    .setVersion(member.version())
+                    .setMember(greeting)
+                    .build();
+        } else if (hello instanceof Hello.Client client) {
+            return Greeting.newBuilder()
+                    .setVersion(client.version())
+                    .setClient(ClientGreeting.newBuilder()
+                            .setCluster(client.cluster())
+                            .setGroup(client.group()))
+                    .build();
+        } else if (hello instanceof Hello.Refusal refusal) {
+            return Greeting.newBuilder()
+                    .setVersion(refusal.version())
+                    .setRefusal(refusal(refusal))
+                    .build();
+        }
+        throw new IllegalStateException("no encoding for " + hello.getClass());
+    }
+
+    private static Refusal.Builder refusal(Hello.Refusal refusal) {
+        Refusal.Builder proto = Refusal.newBuilder().setReason(refusal.reason());
+        Hello.Exclusion exclusion = refusal.exclusion();
+        if (exclusion != null) {
+            proto.setCause(
+                            switch (exclusion.cause()) {
+                                case ANOTHER_STORAGE -> RefusalCause.REFUSAL_CAUSE_ANOTHER_STORAGE;
+                                case OLD_COPY -> RefusalCause.REFUSAL_CAUSE_OLD_COPY;
+                                case REMOVED -> RefusalCause.REFUSAL_CAUSE_REMOVED;
+                            })
+                    .setCluster(exclusion.cluster())
+                    .setNode(exclusion.node())
+                    .setStorageId(exclusion.storageId())
+                    .setBootCount(exclusion.bootCount());
+        }
+        return proto;
+    }
+
+    /**
+     * Decodes a handshake. A handshake from a newer version is valid, because the receiver compares the versions
+     * itself.
+     *
+     * @param bytes a complete, untrusted frame
+     * @throws WireException if the frame is invalid
+     */
+    public static Hello decode(Bytes bytes) throws WireException {
+        Greeting greeting;
+        try {
+            greeting = GREETING.parseFrom(bytes.array(), bytes.offset(), bytes.length());
+        } catch (InvalidProtocolBufferException e) {
+            throw HeaderFields.invalid("greeting", e);
+        }
+        int version = greeting.getVersion();
+        if (version < 1) {
+            throw HeaderFields.bad("a handshake without a version; the connecting peer uses another protocol");
+        }
+        return switch (greeting.getKindCase()) {
+            case MEMBER -> member(version, greeting.getMember());
+            case CLIENT ->
+                new Hello.Client(
+                        version,
+                        greeting.getClient().getCluster(),
+                        HeaderFields.group(greeting.getClient().getGroup()));
+            case REFUSAL ->
+                new Hello.Refusal(
+                        version, PeerText.oneLine(greeting.getRefusal().getReason()), exclusion(greeting.getRefusal()));
+            case KIND_NOT_SET ->
+                throw HeaderFields.bad("a handshake of version " + version
+                        + " is of an unknown kind; this side uses version " + Hello.PROTOCOL_VERSION);
+        };
+    }
+
+    /** Returns null for a cause that this version does not know. The human-readable reason is still available. */
+    private static Hello.@Nullable Exclusion exclusion(Refusal refusal) throws WireException {
+        Hello.Cause cause = switch (refusal.getCause()) {
+            case REFUSAL_CAUSE_ANOTHER_STORAGE -> Hello.Cause.ANOTHER_STORAGE;
+            case REFUSAL_CAUSE_OLD_COPY -> Hello.Cause.OLD_COPY;
+            case REFUSAL_CAUSE_REMOVED -> Hello.Cause.REMOVED;
+            case REFUSAL_CAUSE_UNSPECIFIED, UNRECOGNIZED -> null;
+        };
+        return cause == null
+                ? null
+                : new Hello.Exclusion(
+                        cause,
+                        refusal.getCluster(),
+                        HeaderFields.node("the refused", refusal.getNode()),
+                        refusal.getStorageId(),
+                        HeaderFields.notNegative("the boot count", refusal.getBootCount()));
+    }
+
+    private static Hello member(int version, MemberGreeting member) throws WireException {
+        return new Hello.Member(
+                version,
+                member.getCluster(),
+                HeaderFields.group(member.getGroup()),
+                HeaderFields.node("the sender", member.getFrom()),
+                (int) HeaderFields.notNegative("the receiver's id", member.getTo()),
+                member.getStorageId(),
+                HeaderFields.notNegative("the boot count", member.getBootCount()),
+                HeaderFields.notNegative("the journal position", member.getPosition()),
+                Bytes.wrap(member.getFoundingRecord().toByteArray()),
+                member.getLifeId(),
+                new FeatureLevels(
+                        (int) HeaderFields.notNegative("the level", member.getLevel()),
+                        (int) HeaderFields.notNegative("the application's version", member.getVersion()),
+                        (int) HeaderFields.notNegative("the largest value", member.getValueBytesMax()),
+                        (int) HeaderFields.notNegative("the largest frame", member.getFrameBytesMax())),
+                PeerText.oneLine(member.getAddress()),
+                member.getPriority(),
+                Contact.Kind.of(member.getKind()),
+                member.getFirstChange(),
+                RegisterCodec.zone(PeerText.oneLine(member.getZone())),
+                member.getInstanceId(),
+                RestartPoint.of(member.getRestartPoint()));
+    }
+}

@@ -1,0 +1,161 @@
+package dev.multipaxos.wire.stored;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.wire.RegisterCodec;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.proto.BackupProto.BackupHead;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The header that precedes the content of a backup file.
+ *
+ * @param isLog true if the content is part of the log, false if it is a snapshot
+ * @param founding the cluster's bootstrap configuration
+ * @param node the member that the data was copied from
+ * @param slot the last slot of the snapshot, or the first slot of the log
+ * @param logTimeMillis the log time after the last slot of the snapshot; 0 for a log file
+ * @param writtenMillis the time at which the backup began, on the clock of the machine that took it
+ * @param members the members' addresses at that time
+ * @param isStale whether the snapshot was taken without the confirmation of a quorum
+ * @param instanceId the cluster's {@link InstanceId}
+ * @param encryption the encryption parameters; null if the content is not encrypted
+ */
+public record BackupHeader(
+        boolean isLog,
+        BootstrapConfig founding,
+        int node,
+        long slot,
+        long logTimeMillis,
+        long writtenMillis,
+        List<Contact> members,
+        boolean isStale,
+        long instanceId,
+        @Nullable Encryption encryption) {
+
+    /** The highest supported format version. Only encrypted files are written in this version. */
+    public static final int FORMAT = 2;
+
+    private static final int PLAIN_FORMAT = 1;
+
+    /**
+     * The parameters of an encrypted file.
+     *
+     * @param keyId the id of the operator's key
+     * @param salt random bytes from which the file's own key is derived
+     * @param keyCheck a value derived from the key and the salt, so that a wrong key is not reported as corruption
+     */
+    public record Encryption(String keyId, Bytes salt, long keyCheck) {}
+
+    private static final Parser<BackupHead> PARSER = HeaderFields.parser(BackupHead.parser());
+
+    /** Makes an immutable copy of the list. */
+    public BackupHeader {
+        members = List.copyOf(members);
+    }
+
+    /** Creates the header of a file that is neither stale nor encrypted. */
+    public BackupHeader(
+            boolean isLog,
+            BootstrapConfig founding,
+            int node,
+            long slot,
+            long logTimeMillis,
+            long writtenMillis,
+            List<Contact> members) {
+        this(isLog, founding, node, slot, logTimeMillis, writtenMillis, members, false, InstanceId.UNKNOWN, null);
+    }
+
+    /** {@return this header for an encrypted file} */
+    public BackupHeader withEncryption(Encryption parameters) {
+        return new BackupHeader(
+                isLog, founding, node, slot, logTimeMillis, writtenMillis, members, isStale, instanceId, parameters);
+    }
+
+    /** {@return the header of a log file, or of a progress record, that belongs to this backup} */
+    public BackupHeader forLog(long firstSlot, long millis, long clusterInstance) {
+        return new BackupHeader(true, founding, node, firstSlot, 0, millis, members, false, clusterInstance, null);
+    }
+
+    /** {@return whether the two files provably come from different clusters} */
+    public boolean isOfOtherCluster(BackupHeader other) {
+        return cluster() != other.cluster() || InstanceId.differ(instanceId, other.instanceId);
+    }
+
+    /** {@return the id of the key; empty if the file is not encrypted} */
+    public String keyId() {
+        return encryption == null ? "" : encryption.keyId();
+    }
+
+    /** {@return the id of the cluster that was backed up} */
+    public long cluster() {
+        return BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(founding));
+    }
+
+    /** {@return the encoded header} */
+    public Bytes encode() {
+        Bytes record = BootstrapConfigCodec.encode(founding);
+        BackupHead.Builder proto = BackupHead.newBuilder()
+                .setFormat(encryption == null ? PLAIN_FORMAT : FORMAT)
+                .setLog(isLog)
+                .setFoundingRecord(ByteString.copyFrom(record.array(), record.offset(), record.length()))
+                .setNode(node)
+                .setSlot(slot)
+                .setLogTimeMillis(logTimeMillis)
+                .setWrittenMillis(writtenMillis)
+                .setStale(isStale)
+                .setInstanceId(instanceId);
+        if (encryption != null) {
+            proto.setKeyId(encryption.keyId())
+                    .setSalt(ByteString.copyFrom(encryption.salt().toArray()))
+                    .setKeyCheck(encryption.keyCheck());
+        }
+        members.forEach(member -> proto.addMembers(RegisterCodec.toProto(member)));
+        return Bytes.wrap(proto.build().toByteArray());
+    }
+
+    /**
+     * Decodes the output of {@link #encode}.
+     *
+     * @param bytes untrusted input
+     * @return the header
+     * @throws WireException if the header is invalid, or its format is newer than this version supports
+     */
+    public static BackupHeader decode(Bytes bytes) throws WireException {
+        BackupHead proto;
+        try {
+            proto = PARSER.parseFrom(bytes.array(), bytes.offset(), bytes.length());
+        } catch (InvalidProtocolBufferException e) {
+            throw HeaderFields.invalid("header of a backup", e);
+        }
+        if (proto.getFormat() < 1 || proto.getFormat() > FORMAT) {
+            throw HeaderFields.bad("the backup has format " + proto.getFormat()
+                    + ", but this version reads formats up to " + FORMAT + "; a newer version may have written it");
+        }
+        if (proto.getFormat() != PLAIN_FORMAT && proto.getKeyId().isEmpty()) {
+            throw HeaderFields.bad("the backup is encrypted, but names no key");
+        }
+        return new BackupHeader(
+                proto.getLog(),
+                BootstrapConfigCodec.decode(Bytes.wrap(proto.getFoundingRecord().toByteArray())),
+                HeaderFields.node("the source of the backup", proto.getNode()),
+                HeaderFields.slot(proto.getSlot()),
+                proto.getLogTimeMillis(),
+                proto.getWrittenMillis(),
+                RegisterCodec.contacts(proto.getMembersList()),
+                proto.getStale(),
+                proto.getInstanceId(),
+                proto.getFormat() == PLAIN_FORMAT
+                        ? null
+                        : new Encryption(
+                                proto.getKeyId(), Bytes.wrap(proto.getSalt().toByteArray()), proto.getKeyCheck()));
+    }
+}

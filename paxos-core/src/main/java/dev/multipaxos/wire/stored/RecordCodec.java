@@ -1,0 +1,281 @@
+package dev.multipaxos.wire.stored;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Parser;
+import com.google.protobuf.WireFormat;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.wire.Body;
+import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.HeaderWriter;
+import dev.multipaxos.wire.RegisterCodec;
+import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.Values;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.proto.JournalProto.AcceptedHead;
+import dev.multipaxos.wire.proto.JournalProto.ConfirmedHead;
+import dev.multipaxos.wire.proto.JournalProto.ContactsHead;
+import dev.multipaxos.wire.proto.JournalProto.LeaseLimitHead;
+import dev.multipaxos.wire.proto.JournalProto.PinnedHead;
+import dev.multipaxos.wire.proto.JournalProto.RecordKind;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes and decodes journal records. A record has a kind number, a head (a varint length and a message of the schema)
+ * and a body (the commands of the value). The storage keeps the kind and the slot range alongside them. Stateless and
+ * thread-safe.
+ */
+public final class RecordCodec {
+    /** The kind number of the runtime record {@link dev.multipaxos.wire.stored.PeerStorageRecord}. */
+    public static final int PINNED = RecordKind.RECORD_KIND_PINNED_VALUE;
+
+    // A field has the same number in the heads of all kinds, so one writer and one reader handle them all.
+    private static final int SLOT = AcceptedHead.SLOT_FIELD_NUMBER;
+    private static final int BALLOT = AcceptedHead.BALLOT_FIELD_NUMBER;
+    private static final int VALUE = AcceptedHead.VALUE_FIELD_NUMBER;
+
+    private static final Parser<PinnedHead> PINNED_HEAD = HeaderFields.parser(PinnedHead.parser());
+
+    /** The kind number of the runtime record {@link dev.multipaxos.wire.stored.BootstrapConfirmedRecord}. */
+    public static final int CONFIRMED = RecordKind.RECORD_KIND_CONFIRMED_VALUE;
+
+    private static final Parser<ConfirmedHead> CONFIRMED_HEAD = HeaderFields.parser(ConfirmedHead.parser());
+
+    /** The kind number of the runtime record {@link dev.multipaxos.wire.stored.LeaseLimit}. */
+    public static final int LEASE_LIMIT = RecordKind.RECORD_KIND_LEASE_LIMIT_VALUE;
+
+    private static final Parser<LeaseLimitHead> LEASE_LIMIT_HEAD = HeaderFields.parser(LeaseLimitHead.parser());
+
+    /** The kind number of the runtime record {@link dev.multipaxos.wire.stored.Contacts}. */
+    public static final int CONTACTS = RecordKind.RECORD_KIND_CONTACTS_VALUE;
+
+    /** The kind number of a {@link StateRecord}, which only hosts write. */
+    public static final int STATE = RecordKind.RECORD_KIND_STATE_VALUE;
+
+    /**
+     * The kind number of a {@link Requirement} that records why a group must not run here again. Only hosts write it.
+     */
+    public static final int REFUSAL = RecordKind.RECORD_KIND_REFUSAL_VALUE;
+
+    private RecordCodec() {}
+
+    /** Returns the kind number of a protocol record. */
+    public static int kind(Record record) {
+        if (record instanceof Record.Accepted) {
+            return RecordKind.RECORD_KIND_ACCEPTED_VALUE;
+        } else if (record instanceof Record.ChosenUpTo) {
+            return RecordKind.RECORD_KIND_CHOSEN_UP_TO_VALUE;
+        } else if (record instanceof Record.Chosen) {
+            return RecordKind.RECORD_KIND_CHOSEN_VALUE;
+        } else if (record instanceof Record.Promised) {
+            return RecordKind.RECORD_KIND_PROMISED_VALUE;
+        } else if (record instanceof Record.Installed) {
+            return RecordKind.RECORD_KIND_INSTALLED_VALUE;
+        }
+        throw new IllegalStateException("no encoding for " + record.getClass());
+    }
+
+    /**
+     * Returns the first slot that a record covers, or 0 if it covers none. A {@link Record.ChosenUpTo} or {@link
+     * Record.Installed} refers to slots but covers none.
+     */
+    public static long slotFrom(Record record) {
+        if (record instanceof Record.Accepted accepted) {
+            return accepted.slot();
+        }
+        return record instanceof Record.Chosen chosen ? chosen.slot() : 0;
+    }
+
+    /** Returns the last slot that a record covers, or 0 if it covers none. */
+    public static long slotTo(Record record) {
+        return slotFrom(record);
+    }
+
+    /** Encodes the length-prefixed head of a record. */
+    public static Bytes head(Record record) {
+        if (record instanceof Record.Accepted accepted) {
+            return head(accepted.slot(), accepted.ballot(), accepted.value());
+        } else if (record instanceof Record.ChosenUpTo chosen) {
+            return head(chosen.slot(), Ballot.ZERO, null);
+        } else if (record instanceof Record.Chosen chosen) {
+            return head(chosen.slot(), Ballot.ZERO, chosen.value());
+        } else if (record instanceof Record.Promised promised) {
+            return head(0, promised.ballot(), null);
+        } else if (record instanceof Record.Installed installed) {
+            return head(installed.slot(), Ballot.ZERO, null);
+        }
+        throw new IllegalStateException("no encoding for " + record.getClass());
+    }
+
+    /** Encoded by hand, because this runs for every slot on every member. */
+    private static Bytes head(long slot, Ballot ballot, @Nullable Value value) {
+        HeaderWriter out = new HeaderWriter();
+        out.int64(SLOT, slot);
+        Values.writeBallot(out, BALLOT, ballot);
+        if (value != null) {
+            Values.writeValue(out, VALUE, value);
+        }
+        return out.finish();
+    }
+
+    /** Returns the body of a record: the commands of its value, without copying, or empty if it has none. */
+    public static Bytes body(Record record) {
+        if (record instanceof Record.Accepted accepted) {
+            return Values.body(accepted.value());
+        }
+        return record instanceof Record.Chosen chosen ? Values.body(chosen.value()) : Bytes.EMPTY;
+    }
+
+    /**
+     * Decodes a protocol record.
+     *
+     * @param bytes the untrusted head and body
+     * @return the record, whose commands are a slice of {@code bytes}, not a copy
+     * @throws WireException if the bytes are not a valid protocol record
+     */
+    public static Record decode(int kind, Bytes bytes) throws WireException {
+        if (isRuntimes(kind)) {
+            throw HeaderFields.bad("record kind " + kind + " belongs to the runtime, not to the protocol");
+        }
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(bytes.array(), bytes.offset(), bytes.length());
+            Body body = Body.afterHeader(bytes, in);
+            long slot = 0;
+            Ballot ballot = Ballot.ZERO;
+            Value value = null;
+            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                switch (tag) {
+                    case SLOT << 3 | WireFormat.WIRETYPE_VARINT -> slot = in.readInt64();
+                    case BALLOT << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED -> ballot = Values.readBallot(in);
+                    case VALUE << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED -> value = Values.readValue(in, body);
+                    default -> HeaderFields.skip(in, tag);
+                }
+            }
+            in.checkLastTagWas(0);
+            body.end();
+            return record(kind, slot, ballot, value);
+        } catch (IOException e) {
+            throw HeaderFields.invalid("record of kind " + kind, e);
+        }
+    }
+
+    private static Record record(int kind, long slot, Ballot ballot, @Nullable Value value) throws WireException {
+        switch (kind) {
+            case RecordKind.RECORD_KIND_PROMISED_VALUE -> {
+                return new Record.Promised(Values.used(ballot));
+            }
+            case RecordKind.RECORD_KIND_ACCEPTED_VALUE -> {
+                return new Record.Accepted(HeaderFields.slot(slot), Values.used(ballot), Values.present(slot, value));
+            }
+            case RecordKind.RECORD_KIND_CHOSEN_VALUE -> {
+                return new Record.Chosen(HeaderFields.slot(slot), Values.present(slot, value));
+            }
+            case RecordKind.RECORD_KIND_CHOSEN_UP_TO_VALUE -> {
+                return new Record.ChosenUpTo(HeaderFields.notNegative("the end of the chosen prefix", slot));
+            }
+            case RecordKind.RECORD_KIND_INSTALLED_VALUE -> {
+                return new Record.Installed(HeaderFields.slot(slot));
+            }
+            default ->
+                throw HeaderFields.bad("record kind " + kind + " is unknown; a newer version may have written it");
+        }
+    }
+
+    /** Returns whether a kind number denotes a runtime record rather than a protocol record. */
+    public static boolean isRuntimes(int kind) {
+        return kind == PINNED || kind == CONFIRMED || kind == LEASE_LIMIT || kind == CONTACTS;
+    }
+
+    /** Returns the kind number of a runtime record. */
+    public static int kind(RuntimeRecord record) {
+        if (record instanceof PeerStorageRecord) {
+            return PINNED;
+        }
+        if (record instanceof Contacts) {
+            return CONTACTS;
+        }
+        return record instanceof BootstrapConfirmedRecord ? CONFIRMED : LEASE_LIMIT;
+    }
+
+    /** Encodes a complete runtime record, which has no body. */
+    public static Bytes encode(RuntimeRecord record) {
+        if (record instanceof PeerStorageRecord peerStorageRecord) {
+            PinnedHead.Builder head = PinnedHead.newBuilder()
+                    .setNode(peerStorageRecord.node())
+                    .setStorageId(peerStorageRecord.storageId())
+                    .setBootCount(peerStorageRecord.bootCount())
+                    .setPosition(peerStorageRecord.position())
+                    .setCluster(peerStorageRecord.cluster())
+                    .setRestartToken(peerStorageRecord.restartToken());
+            RestartPoint own = peerStorageRecord.ownRestartPoint();
+            if (own != null) {
+                head.setOwnRestartPoint(own.toProto());
+            }
+            return HeaderFields.delimited(head.build());
+        } else if (record instanceof BootstrapConfirmedRecord bootstrapConfirmedRecord) {
+            return HeaderFields.delimited(ConfirmedHead.newBuilder()
+                    .setStorageId(bootstrapConfirmedRecord.storageId())
+                    .build());
+        } else if (record instanceof LeaseLimit limit) {
+            return HeaderFields.delimited(
+                    LeaseLimitHead.newBuilder().setNanos(limit.nanos()).build());
+        } else if (record instanceof Contacts known) {
+            ContactsHead.Builder head = ContactsHead.newBuilder();
+            known.contacts().forEach(contact -> head.addContacts(RegisterCodec.toProto(contact)));
+            return HeaderFields.delimited(head.build());
+        }
+        throw new IllegalStateException("no encoding for " + record.getClass());
+    }
+
+    /**
+     * Decodes a runtime record from untrusted bytes.
+     *
+     * @throws WireException if the bytes are not a valid runtime record
+     */
+    public static RuntimeRecord decodeRuntimes(int kind, Bytes bytes) throws WireException {
+        if (!isRuntimes(kind)) {
+            throw HeaderFields.bad("record kind " + kind + " does not belong to the runtime");
+        }
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(bytes.array(), bytes.offset(), bytes.length());
+            Body body = Body.afterHeader(bytes, in);
+            body.end();
+            return switch (kind) {
+                case PINNED -> peerStorageRecord(PINNED_HEAD.parseFrom(in));
+                case CONFIRMED -> bootstrapConfirmedRecord(CONFIRMED_HEAD.parseFrom(in));
+                case CONTACTS -> new Contacts(RegisterCodec.readContacts(in));
+                default -> leaseLimit(LEASE_LIMIT_HEAD.parseFrom(in));
+            };
+        } catch (IOException e) {
+            throw HeaderFields.invalid("record of kind " + kind, e);
+        }
+    }
+
+    private static PeerStorageRecord peerStorageRecord(PinnedHead head) throws WireException {
+        if (head.getStorageId() == 0) {
+            throw HeaderFields.bad("node " + head.getNode() + " is pinned to no storage");
+        }
+        return new PeerStorageRecord(
+                HeaderFields.node("the pinned", head.getNode()),
+                head.getStorageId(),
+                HeaderFields.notNegative("the boot count", head.getBootCount()),
+                HeaderFields.notNegative("the journal position", head.getPosition()),
+                head.getCluster(),
+                head.getRestartToken(),
+                RestartPoint.of(head.getOwnRestartPoint()));
+    }
+
+    private static BootstrapConfirmedRecord bootstrapConfirmedRecord(ConfirmedHead head) throws WireException {
+        if (head.getStorageId() == 0) {
+            throw HeaderFields.bad("no storage is confirmed");
+        }
+        return new BootstrapConfirmedRecord(head.getStorageId());
+    }
+
+    private static LeaseLimit leaseLimit(LeaseLimitHead head) throws WireException {
+        return new LeaseLimit(HeaderFields.notNegative("the length of leases", head.getNanos()));
+    }
+}

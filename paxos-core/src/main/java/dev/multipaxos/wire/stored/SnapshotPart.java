@@ -1,0 +1,82 @@
+package dev.multipaxos.wire.stored;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.InstanceId;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a snapshot that precede the state machine's bytes: a header, then the number of configurations and
+ * sessions that the header specifies. Each session is followed by its cached responses.
+ */
+public sealed interface SnapshotPart {
+
+    /**
+     * The first part of a snapshot.
+     *
+     * @param slot the last executed slot
+     * @param logTimeMillis the log time after that slot, in milliseconds since 1970
+     * @param writtenMillis when the snapshot was written, by the writer's clock; informational only
+     * @param configurations the number of configurations that follow, at least one
+     * @param sessions the number of sessions that follow the configurations
+     * @param levels the feature levels that all members support
+     * @param register the membership state at that slot; null if the members are still the initial ones
+     * @param instanceId the {@link InstanceId} of the cluster that wrote it
+     */
+    record Header(
+            long slot,
+            long logTimeMillis,
+            long writtenMillis,
+            int configurations,
+            int sessions,
+            FeatureLevels levels,
+            @Nullable Register register,
+            long instanceId)
+            implements SnapshotPart {
+
+        /** Creates the header of a snapshot whose instance id is unknown. */
+        public Header(
+                long slot,
+                long logTimeMillis,
+                long writtenMillis,
+                int configurations,
+                int sessions,
+                FeatureLevels levels,
+                @Nullable Register register) {
+            this(slot, logTimeMillis, writtenMillis, configurations, sessions, levels, register, InstanceId.UNKNOWN);
+        }
+
+        /** Creates the header for a cluster whose feature levels were never raised. */
+        public Header(long slot, long logTimeMillis, long writtenMillis, int configurations, int sessions) {
+            this(slot, logTimeMillis, writtenMillis, configurations, sessions, FeatureLevels.NONE, null);
+        }
+    }
+
+    /**
+     * The members that decide the slots after the snapshot.
+     *
+     * @param firstSlot the first slot to which it applies; it applies until the first slot of the next configuration
+     * @param founding the record that defines the configuration
+     */
+    record Configuration(long firstSlot, BootstrapConfig founding) implements SnapshotPart {}
+
+    /**
+     * One session. Sessions are ordered by last use, oldest first.
+     *
+     * @param id the session id
+     * @param lastUseMillis when it was last used, in log time
+     * @param floor the lowest sequence number that may still be pending
+     * @param answers the number of cached responses that follow
+     */
+    record Session(long id, long lastUseMillis, long floor, int answers) implements SnapshotPart {}
+
+    /**
+     * A cached response of a session. Responses are in ascending order of sequence number.
+     *
+     * @param sequence the command's sequence number
+     * @param answer the response
+     */
+    record Answer(long sequence, Bytes answer) implements SnapshotPart {}
+}

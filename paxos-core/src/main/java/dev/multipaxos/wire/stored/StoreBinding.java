@@ -1,0 +1,58 @@
+package dev.multipaxos.wire.stored;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.proto.CommonProto;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records, in the store of a durable state machine, the data directory and the cluster that the store belongs to. The
+ * binding shares an entry with the {@link FeatureLevels}, because earlier versions skip extra fields there but would reject a
+ * separate entry.
+ *
+ * @param storageId the storage whose journal was applied to the store
+ * @param cluster the id of the cluster or hosted group
+ * @param instanceId the cluster's {@link InstanceId}
+ * @param slot the slot with which the entry was written
+ */
+public record StoreBinding(long storageId, long cluster, long instanceId, long slot) {
+
+    private static final Parser<CommonProto.StoreEntry> PARSER = HeaderFields.parser(CommonProto.StoreEntry.parser());
+
+    /** {@return the value of an entry that holds the levels and this binding} */
+    public Bytes encode(FeatureLevels levels) {
+        CommonProto.StoreEntry entry = CommonProto.StoreEntry.newBuilder()
+                .setBinding(CommonProto.StoreBinding.newBuilder()
+                        .setStorageId(storageId)
+                        .setCluster(cluster)
+                        .setInstanceId(instanceId)
+                        .setSlot(slot))
+                .build();
+        return Bytes.wrap(
+                levels.toProto().toByteString().concat(entry.toByteString()).toByteArray());
+    }
+
+    /**
+     * Reads the binding from the value of the entry.
+     *
+     * @return the binding; null if an earlier version wrote the entry
+     * @throws WireException if the value is not valid
+     */
+    public static @Nullable StoreBinding decode(Bytes value) throws WireException {
+        try {
+            CommonProto.StoreEntry entry = PARSER.parseFrom(value.array(), value.offset(), value.length());
+            CommonProto.StoreBinding binding = entry.getBinding();
+            return entry.hasBinding()
+                    ? new StoreBinding(
+                            binding.getStorageId(), binding.getCluster(), binding.getInstanceId(), binding.getSlot())
+                    : null;
+        } catch (InvalidProtocolBufferException e) {
+            throw HeaderFields.invalid("the binding of a store", e);
+        }
+    }
+}

@@ -1,0 +1,255 @@
+package dev.multipaxos.runtime.divergence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.execution.IntervalDigest;
+import dev.multipaxos.wire.peer.ControlMessage.CopyDigest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Tests how node 1 compares its digests with those of the other members. */
+class DivergenceDetectorTest {
+
+    private static final long PROGRAM = 17;
+    private static final long TIMEOUT_NANOS = 5_000;
+    private static final long HOUR = 3_600_000_000_000L;
+
+    private Set<Integer> holders = Set.of(1, 2, 3, 4);
+    private final List<CopyDigest> sentDigests = new ArrayList<>();
+    private final List<StorageRefused> stops = new ArrayList<>();
+    private final List<String> reports = new ArrayList<>();
+    private long nowNanos = -HOUR;
+
+    private final DivergenceDetector.Context context = new DivergenceDetector.Context() {
+        @Override
+        public Set<Integer> holders() {
+            return holders;
+        }
+
+        @Override
+        public void broadcast(CopyDigest digest) {
+            sentDigests.add(digest);
+        }
+
+        @Override
+        public void stop(StorageRefused why) {
+            stops.add(why);
+        }
+
+        @Override
+        public void reportDivergence(String what) {
+            reports.add(what);
+        }
+    };
+
+    private DivergenceDetector divergenceDetector =
+            new DivergenceDetector(1, new BuildFingerprint(PROGRAM, true), TIMEOUT_NANOS, context);
+
+    private static IntervalDigest interval(long upTo, long answers) {
+        return new IntervalDigest(upTo - 9, upTo, 10, answers, Bytes.EMPTY, List.of(), OptionalLong.empty());
+    }
+
+    private void own(long upTo, long answers) {
+        divergenceDetector.onInterval(interval(upTo, answers), nowNanos);
+    }
+
+    private void other(int node, long upTo, long answers) {
+        other(node, upTo, answers, PROGRAM);
+    }
+
+    private void other(int node, long upTo, long answers, long program) {
+        divergenceDetector.onDigest(node, interval(upTo, answers).digest(program), nowNanos);
+    }
+
+    private void agree() {
+        own(10, 5);
+        for (int node = 2; node <= 4; node++) {
+            other(node, 10, 5);
+        }
+    }
+
+    private void pass(long nanos) {
+        nowNanos += nanos;
+        divergenceDetector.sweep(nowNanos);
+    }
+
+    @Test
+    void a_member_stops_when_a_majority_of_all_members_agrees_on_a_different_digest() {
+        agree();
+        own(20, 6);
+        other(2, 20, 7);
+        other(3, 20, 7);
+        assertThat(stops).as("two of four are not a majority").isEmpty();
+        other(4, 20, 7);
+        assertThat(stops).hasSize(1);
+        assertThat(reports).isEmpty();
+    }
+
+    @Test
+    void a_member_that_restored_a_snapshot_only_reports_divergence_until_it_has_agreed_again() {
+        agree();
+        divergenceDetector.restored();
+        own(20, 6);
+        for (int node = 2; node <= 4; node++) {
+            other(node, 20, 7);
+        }
+        assertThat(stops).isEmpty();
+        assertThat(reports).hasSize(1);
+    }
+
+    @Test
+    void an_even_split_is_reported_and_stops_no_member() {
+        agree();
+        own(20, 6);
+        other(2, 20, 6);
+        other(3, 20, 7);
+        assertThat(reports)
+                .as("the last member's digest may still break the tie")
+                .isEmpty();
+        other(4, 20, 7);
+        assertThat(reports).hasSize(1);
+        assertThat(reports.get(0)).contains("nodes [1, 2] came to 6, [3, 4] came to 7", "No majority agrees");
+        assertThat(stops).isEmpty();
+    }
+
+    @Test
+    void an_offline_member_counts_toward_the_majority_but_is_awaited_only_until_a_timeout() {
+        agree();
+        own(20, 6);
+        other(2, 20, 7);
+        other(3, 20, 7);
+        pass(TIMEOUT_NANOS - 1);
+        assertThat(reports).isEmpty();
+        pass(1);
+        assertThat(reports).hasSize(1);
+        other(4, 20, 7); // This late digest completes a majority.
+        assertThat(stops).hasSize(1);
+    }
+
+    @Test
+    void a_witness_is_not_counted() {
+        agree();
+        holders = Set.of(1, 2, 3);
+        own(20, 6);
+        other(2, 20, 7);
+        other(3, 20, 7);
+        assertThat(stops).hasSize(1);
+    }
+
+    @Test
+    void a_node_that_is_not_yet_a_member_also_checks_for_divergence() {
+        holders = Set.of(2, 3, 4);
+        for (long upTo = 10; upTo <= 20; upTo += 10) {
+            for (int node = 2; node <= 4; node++) {
+                other(node, upTo, 5);
+            }
+        }
+        own(10, 5);
+        own(20, 6);
+        assertThat(stops).hasSize(1);
+    }
+
+    @Test
+    void digests_from_a_different_build_cause_no_stop_and_no_report() {
+        agree();
+        own(20, 6);
+        for (int node = 2; node <= 4; node++) {
+            other(node, 20, 7, PROGRAM + 1);
+        }
+        pass(TIMEOUT_NANOS);
+        assertThat(stops).isEmpty();
+        assertThat(reports).isEmpty();
+    }
+
+    @Test
+    void a_diverged_member_keeps_running_if_it_never_agreed_since_startup_or_its_build_is_unknown() {
+        own(10, 6);
+        for (int node = 2; node <= 4; node++) {
+            other(node, 10, 7);
+        }
+        divergenceDetector = new DivergenceDetector(1, new BuildFingerprint(PROGRAM, false), TIMEOUT_NANOS, context);
+        agree();
+        own(20, 6);
+        for (int node = 2; node <= 4; node++) {
+            other(node, 20, 7);
+        }
+        assertThat(stops).isEmpty();
+        assertThat(reports).hasSize(2);
+        assertThat(reports.get(0)).contains("has not agreed with them at any time since it was started");
+        assertThat(reports.get(1)).contains("it is not known whether they run the same classes");
+    }
+
+    @Test
+    void the_same_divergence_is_reported_once_an_hour() {
+        agree();
+        for (long i = 2; i < 1_000; i++) {
+            own(10 * i, 6);
+            other(2, 10 * i, 6);
+            other(3, 10 * i, 6);
+            other(4, 10 * i, 7);
+        }
+        assertThat(reports).hasSize(1);
+        pass(HOUR);
+        own(20_000, 6);
+        other(2, 20_000, 6);
+        other(3, 20_000, 6);
+        other(4, 20_000, 7);
+        assertThat(reports).hasSize(2);
+    }
+
+    @Test
+    void a_lagging_member_is_compared_with_the_digests_that_peers_sent_earlier() {
+        agree();
+        for (int node = 2; node <= 4; node++) {
+            for (long upTo = 20; upTo <= 60; upTo += 10) {
+                other(node, upTo, upTo);
+            }
+        }
+        for (long upTo = 20; upTo <= 50; upTo += 10) {
+            own(upTo, upTo);
+        }
+        assertThat(stops).isEmpty();
+        own(60, 6);
+        assertThat(stops).hasSize(1);
+    }
+
+    @Test
+    void a_member_sends_its_digest_when_an_interval_ends() {
+        own(10, 5);
+        assertThat(sentDigests).containsExactly(interval(10, 5).digest(PROGRAM));
+    }
+
+    @Test
+    void the_first_differing_result_is_located_with_the_digest_of_the_disagreeing_member() {
+        own(10, 6);
+        other(2, 10, 6);
+        other(3, 10, 6);
+        divergenceDetector.onDigest(4, new CopyDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty()), nowNanos);
+        assertThat(reports.get(0))
+                .contains("members differ in the answers of slots 1 to 10")
+                .contains("The first other answer is that to one of the commands in slots 1 to 10");
+    }
+
+    @Test
+    void diverged_states_are_detected_even_if_the_results_are_equal() {
+        for (long upTo = 10; upTo <= 20; upTo += 10) {
+            for (int node = 2; node <= 4; node++) {
+                divergenceDetector.onDigest(node, withState(upTo, 10).digest(PROGRAM), nowNanos);
+            }
+            divergenceDetector.onInterval(withState(upTo, upTo), nowNanos);
+        }
+        assertThat(stops).hasSize(1);
+        assertThat(stops.get(0))
+                .hasMessageContaining("the state behind slot 20: nodes [1] came to 14, [2, 3, 4] came to a")
+                .hasMessageNotContaining("other answer");
+    }
+
+    private static IntervalDigest withState(long upTo, long state) {
+        return new IntervalDigest(upTo - 9, upTo, 10, 5, Bytes.EMPTY, List.of(), OptionalLong.of(state));
+    }
+}

@@ -1,0 +1,188 @@
+package dev.multipaxos.runtime.execution;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.TimeSource;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+class DigestAccumulatorTest {
+
+    private static final long MILLIS = 10_000;
+    private static final long SESSION = 0xab;
+
+    /** A state machine that only computes a digest, which takes {@code digestNanos}. */
+    private final class Digested implements StateMachine<Long, Long> {
+        @Override
+        public Long apply(Context at, Long command) {
+            return 0L;
+        }
+
+        @Override
+        public OptionalLong digest(Context at) {
+            nanos += digestNanos;
+            if (digestNanos < 0) {
+                throw new IllegalStateException("no digest");
+            }
+            return OptionalLong.of(at.slot());
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    private long nanos = Long.MIN_VALUE / 2;
+    private long digestNanos;
+    private final List<IntervalDigest> ended = new ArrayList<>();
+    private final TimeSource time = new TimeSource() {
+        @Override
+        public long nanoTime() {
+            return nanos;
+        }
+
+        @Override
+        public long currentTimeMillis() {
+            return 0;
+        }
+    };
+
+    private DigestAccumulator digestAccumulator() {
+        return new DigestAccumulator(new Digested(), MILLIS, time, ended::add);
+    }
+
+    private static ApplyContext at(long slot) {
+        return new ApplyContext(slot, Instant.EPOCH, 0);
+    }
+
+    /** Records one result per slot, starting at slot 1, and returns the completed interval. */
+    private IntervalDigest interval(byte[]... answers) {
+        DigestAccumulator digestAccumulator = digestAccumulator();
+        digestAccumulator.end(at(0));
+        for (int i = 0; i < answers.length; i++) {
+            digestAccumulator.answered(i + 1, SESSION, 100 + i, Bytes.wrap(answers[i]));
+        }
+        digestAccumulator.end(at(answers.length));
+        return ended.get(ended.size() - 1);
+    }
+
+    private static byte[][] zeros(int count) {
+        return new byte[count][8];
+    }
+
+    @Test
+    void an_interval_ends_where_log_time_passes_a_multiple_of_its_length() {
+        DigestAccumulator digestAccumulator = digestAccumulator();
+        assertThat(digestAccumulator.endBefore(0, 1_700_000_000_000L)).isTrue();
+        assertThat(digestAccumulator.endBefore(10_000, 19_999)).isFalse();
+        assertThat(digestAccumulator.endBefore(19_999, 20_000)).isTrue();
+        assertThat(digestAccumulator.endBefore(20_000, 19_999))
+                .as("log time does not go back")
+                .isFalse();
+    }
+
+    /**
+     * Members of different versions compare this checksum. If it changed, a rolling upgrade would report divergence.
+     */
+    @Test
+    void the_checksum_of_results_is_the_same_in_every_version() {
+        IntervalDigest interval = interval(new byte[] {1, 2, -1}, new byte[0], new byte[1]);
+        assertThat(interval.answers()).isEqualTo(0x327d01c7dac69c49L);
+    }
+
+    @Test
+    void any_bit_flip_in_a_result_changes_the_checksum() {
+        long sum = interval(zeros(3)).answers();
+        for (int bit = 0; bit < 64; bit++) {
+            byte[][] answers = zeros(3);
+            answers[1][bit / 8] ^= (byte) (1 << bit % 8);
+            assertThat(interval(answers).answers()).as("bit %d", bit).isNotEqualTo(sum);
+        }
+    }
+
+    @Test
+    void the_checksum_ignores_the_byte_order_within_a_result_but_not_the_order_of_results() {
+        byte[] one = {1, 2, 3};
+        byte[] turned = {3, 1, 2};
+        byte[] other = {4};
+        long sum = interval(one, other).answers();
+        assertThat(interval(turned, other).answers()).isEqualTo(sum);
+        assertThat(interval(other, one).answers()).isNotEqualTo(sum);
+    }
+
+    @Test
+    void the_first_differing_result_is_located_exactly_or_within_a_few_commands() {
+        for (int count : new int[] {1, 1_023, 1_024, 2_047, 2_048, 10_000}) {
+            IntervalDigest own = interval(zeros(count));
+            assertThat(own.marks().length()).as("the marks fit into a message").isLessThan(1_024 * 2);
+            for (int other : new int[] {0, count / 3, count - 1}) {
+                byte[][] answers = zeros(count);
+                answers[other][0] = 1;
+                String named = own.firstDifference(interval(answers).digest(0));
+                if (count < 1_024) {
+                    assertThat(named).isEqualTo("command " + (100 + other) + " of session ab in slot " + (other + 1));
+                } else {
+                    assertThat(named).matches("one of the \\d\\d? commands .*");
+                    long first = number(named, "behind command (\\d+) .*");
+                    long last = number(named, ".* up to command (\\d+) .*");
+                    assertThat(100L + other)
+                            .isGreaterThan(first)
+                            .isLessThanOrEqualTo(last == 0 ? Long.MAX_VALUE : last);
+                }
+            }
+        }
+    }
+
+    private static long number(String text, String pattern) {
+        String found = text.replaceFirst("^one of the \\d+ commands ", "").replaceFirst("^" + pattern + "$", "$1");
+        return found.matches("\\d+") ? Long.parseLong(found) : 0;
+    }
+
+    @Test
+    void a_member_reports_no_results_for_an_interval_that_it_executed_only_in_part() {
+        DigestAccumulator digestAccumulator = digestAccumulator();
+        digestAccumulator.answered(7, SESSION, 1, Bytes.EMPTY); // Execution started in the middle of the interval.
+        digestAccumulator.end(at(7));
+        assertThat(ended.get(0).commands()).isZero();
+        digestAccumulator.answered(8, SESSION, 2, Bytes.EMPTY);
+        digestAccumulator.skipped();
+        digestAccumulator.answered(20, SESSION, 9, Bytes.EMPTY);
+        digestAccumulator.end(at(20));
+        assertThat(ended.get(1))
+                .isEqualTo(new IntervalDigest(8, 20, 0, 0, Bytes.EMPTY, List.of(), OptionalLong.of(20)));
+        digestAccumulator.answered(21, SESSION, 10, Bytes.EMPTY);
+        digestAccumulator.end(at(21));
+        assertThat(ended.get(2).commands()).isEqualTo(1);
+    }
+
+    @Test
+    void a_slow_digest_is_skipped_while_a_member_catches_up() {
+        DigestAccumulator digestAccumulator = digestAccumulator();
+        digestNanos = 100;
+        digestAccumulator.end(at(1));
+        nanos += 899;
+        digestAccumulator.end(at(2));
+        nanos += 1;
+        digestAccumulator.end(at(3));
+        assertThat(ended).extracting(IntervalDigest::upTo).containsExactly(1L, 3L);
+    }
+
+    @Test
+    void a_digest_that_throws_is_omitted() {
+        DigestAccumulator digestAccumulator = digestAccumulator();
+        digestNanos = -1;
+        digestAccumulator.end(at(1));
+        assertThat(ended).isEmpty();
+    }
+}

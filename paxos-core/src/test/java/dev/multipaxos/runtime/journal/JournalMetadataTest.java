@@ -1,0 +1,53 @@
+package dev.multipaxos.runtime.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
+import dev.multipaxos.wire.stored.Contacts;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class JournalMetadataTest {
+
+    /**
+     * A newer version recorded the cluster's instance id, and an older version then recorded further progress. A trim
+     * must rewrite both facts.
+     */
+    @Test
+    void a_trim_merges_the_peer_records_written_by_newer_and_older_versions() {
+        JournalMetadata journalMetadata = new JournalMetadata();
+        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 3, 300, 7));
+        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 5, 500));
+
+        JournalMetadata next = new JournalMetadata();
+        journalMetadata.notes().forEach(next::note);
+        assertThat(next.pinned()).containsExactly(new PeerStorageRecord(2, 0xb2, 5, 500, 7));
+    }
+
+    /** Otherwise a node that has also lost its snapshot would contact the initial members, which may all have left. */
+    @Test
+    void member_addresses_are_rewritten_at_a_trim() {
+        Contact moved = new Contact(4, "d:4", 2);
+        JournalMetadata journalMetadata = new JournalMetadata();
+        journalMetadata.note(new Contacts(List.of(new Contact(4, "old:4", 1))));
+        journalMetadata.note(new Contacts(List.of(moved)));
+
+        JournalMetadata next = new JournalMetadata();
+        journalMetadata.notes().forEach(next::note);
+        assertThat(next.contacts()).containsExactly(moved);
+    }
+
+    @Test
+    void a_storage_is_confirmed_only_by_its_confirmation_record_which_survives_a_trim() {
+        JournalMetadata journalMetadata = new JournalMetadata();
+        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 3, 300));
+        assertThat(journalMetadata.isConfirmed()).isFalse();
+        journalMetadata.note(new BootstrapConfirmedRecord(11));
+
+        JournalMetadata next = new JournalMetadata();
+        journalMetadata.notes().forEach(next::note);
+        assertThat(next.isConfirmed()).isTrue();
+    }
+}

@@ -1,0 +1,18 @@
+package dev.multipaxos.runtime.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class RequestBudgetTest {
+    @Test
+    void the_budget_is_full_at_either_limit_and_a_rejected_request_uses_none_of_it() {
+        RequestBudget requestBudget = new RequestBudget(3, 100);
+        assertThat(requestBudget.enter(2, 60)).isTrue();
+        assertThat(requestBudget.enter(2, 1)).isFalse();
+        assertThat(requestBudget.enter(1, 41)).isFalse();
+        assertThat(requestBudget.enter(1, 40)).isTrue();
+        assertThat(requestBudget.count()).isEqualTo(3);
+        assertThat(requestBudget.bytes()).isEqualTo(100);
+    }
+}

@@ -1,0 +1,159 @@
+package dev.multipaxos.runtime.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfig.Founder;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.HelloCodec;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+class FeatureLevelUpgradeTest {
+
+    private static final BootstrapConfig FOUNDING = new BootstrapConfig(
+            1,
+            1_024,
+            1 << 20,
+            4 << 20,
+            "majority",
+            2,
+            2,
+            List.of(new Founder(1, "a:1"), new Founder(2, "b:2"), new Founder(3, "c:3")));
+
+    private final Set<Integer> connected = new TreeSet<>();
+    private boolean usesEvents;
+    private final Handshake handshake = new Handshake(identity(1, 1, new FeatureLevels(1, 2, 0, 0)));
+    private final ClusterFeatureLevels agreed =
+            new ClusterFeatureLevels(1, new FeatureLevels(1, 9, 64 << 20, 128 << 20));
+
+    private static NodeIdentity identity(int node, long life, FeatureLevels levels) {
+        return NodeIdentity.of(node, FOUNDING, BootstrapConfigCodec.encode(FOUNDING), node, life, life)
+                .reading(levels);
+    }
+
+    private FeatureLevelUpgrade featureLevelUpgrade(FeatureLevels own) {
+        return new FeatureLevelUpgrade(
+                identity(1, 1, own), 64 << 10, 260 << 10, agreed, usesEvents, handshake, () -> Set.copyOf(connected));
+    }
+
+    private void connectPeer(int node, long life, FeatureLevels levels) {
+        Bytes hello = HelloCodec.encode(identity(node, life, levels).hello(1, 0, 0, 0));
+        assertThat(handshake.judge(node, "", hello).node()).isEqualTo(node);
+        connected.add(node);
+    }
+
+    private static FeatureLevels next(FeatureLevelUpgrade featureLevelUpgrade) {
+        featureLevelUpgrade.scheduleCheck();
+        FeatureLevels raised = FeatureLevels.raisedBy(featureLevelUpgrade.next());
+        return raised == null ? FeatureLevels.NONE : raised;
+    }
+
+    @Test
+    void the_version_is_raised_to_the_lowest_supported_one_once_all_members_are_connected() {
+        FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(1, 3, 0, 0));
+        connectPeer(2, 1, new FeatureLevels(1, 2, 0, 0));
+        assertThat(next(featureLevelUpgrade)).isEqualTo(FeatureLevels.NONE);
+        connectPeer(3, 1, new FeatureLevels(1, 4, 0, 0));
+        connected.remove(2);
+        assertThat(next(featureLevelUpgrade)).isEqualTo(FeatureLevels.NONE);
+        connected.add(2);
+
+        assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(1, 2, 0, 0));
+        assertThat(next(featureLevelUpgrade)).as("already proposed").isEqualTo(FeatureLevels.NONE);
+
+        featureLevelUpgrade.leaderChanged();
+        assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(1, 2, 0, 0));
+    }
+
+    @Test
+    void no_upgrade_is_proposed_if_a_member_does_not_support_levels_or_none_is_needed() {
+        connectPeer(2, 1, new FeatureLevels(1, 0, 0, 0));
+        connectPeer(3, 1, FeatureLevels.NONE);
+        assertThat(next(featureLevelUpgrade(new FeatureLevels(1, 1, 0, 0)))).isEqualTo(FeatureLevels.NONE);
+
+        connectPeer(3, 2, new FeatureLevels(1, 0, 0, 0));
+        assertThat(next(featureLevelUpgrade(new FeatureLevels(1, 0, 0, 0)))).isEqualTo(FeatureLevels.NONE);
+    }
+
+    @Test
+    void timers_are_enabled_once_all_members_run_the_versions_of_a_leader_that_uses_them() {
+        ClusterFeatureLevels known = new ClusterFeatureLevels(1, new FeatureLevels(FeatureLevels.KNOWN, 9, 0, 0));
+        FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0);
+        FeatureLevelUpgrade idle = new FeatureLevelUpgrade(
+                identity(1, 1, own), 1, 1, known, false, handshake, () -> Set.copyOf(connected));
+        FeatureLevelUpgrade featureLevelUpgrade =
+                new FeatureLevelUpgrade(identity(1, 1, own), 1, 1, known, true, handshake, () -> Set.copyOf(connected));
+        connectPeer(2, 1, own);
+        connectPeer(3, 1, new FeatureLevels(FeatureLevels.KNOWN, 1, 0, 0));
+        assertThat(next(featureLevelUpgrade))
+                .as("the application on node 3 may not support timers")
+                .isEqualTo(new FeatureLevels(1, 1, 0, 0));
+        connectPeer(3, 2, new FeatureLevels(FeatureLevels.EVENTS.level() - 1, 2, 0, 0));
+        assertThat(next(featureLevelUpgrade))
+                .as("the library on node 3 does not support timers")
+                .isEqualTo(new FeatureLevels(1, 2, 0, 0));
+        connectPeer(3, 3, own);
+        assertThat(next(idle)).as("this leader does not use timers").isEqualTo(new FeatureLevels(1, 2, 0, 0));
+        assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(FeatureLevels.EVENTS.level(), 2, 0, 0));
+        assertThat(next(featureLevelUpgrade)).as("already proposed").isEqualTo(FeatureLevels.NONE);
+    }
+
+    @Test
+    void limits_are_raised_to_the_lowest_ones_only_if_that_frame_size_fits_the_messages_of_all() {
+        FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(1, 0, 16 << 20, 64 << 20));
+        connectPeer(2, 1, new FeatureLevels(1, 0, 3 << 20, 8 << 20));
+        connectPeer(3, 1, new FeatureLevels(1, 0, (8 << 20) - 4_096, 8 << 20));
+        assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(1, 0, 3 << 20, 8 << 20));
+
+        connectPeer(2, 2, new FeatureLevels(1, 0, (8 << 20) - 4_096, 8 << 20));
+        assertThat(next(featureLevelUpgrade))
+                .as("the frame has no headroom beyond the largest value")
+                .isEqualTo(FeatureLevels.NONE);
+    }
+
+    @Test
+    void a_level_upgrade_is_detected_in_accept_catch_up_and_promise_messages() {
+        connectPeer(2, 1, new FeatureLevels(1, 1, 0, 0));
+        connectPeer(3, 1, new FeatureLevels(1, 1, 0, 0));
+        FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(1, 1, 0, 0));
+        Value value = new Value.Batch(0, featureLevelUpgrade.next());
+        FeatureLevels raised = new FeatureLevels(1, 1, 0, 0);
+        Ballot ballot = new Ballot(1, 1);
+
+        assertThat(FeatureLevelUpgrade.raisedBy(new Message.Accept(ballot, 1, value, 0)))
+                .isEqualTo(raised);
+        assertThat(FeatureLevelUpgrade.raisedBy(new Message.CatchUpReply(1, List.of(Value.NO_OP, value), 2)))
+                .isEqualTo(raised);
+        assertThat(FeatureLevelUpgrade.raisedBy(new Message.Promise(
+                        ballot, 1, 1, 1, List.of(new Message.Entry(1, ballot, value, false)), 0, 0)))
+                .isEqualTo(raised);
+        assertThat(FeatureLevelUpgrade.raisedBy(new Message.Accept(ballot, 1, Value.NO_OP, 0)))
+                .isNull();
+    }
+
+    @Test
+    void identical_limits_on_all_members_need_no_frame_headroom() {
+        FeatureLevels tight = new FeatureLevels(1, 0, (8 << 20) - 4_096, 8 << 20);
+        connectPeer(2, 1, tight);
+        connectPeer(3, 1, tight);
+        assertThat(next(featureLevelUpgrade(tight))).isEqualTo(tight);
+    }
+
+    @Test
+    void a_frame_with_exactly_the_required_headroom_is_sufficient() {
+        FeatureLevels lowest = new FeatureLevels(1, 0, (8 << 20) - (260 << 10), 8 << 20);
+        connectPeer(2, 1, lowest);
+        connectPeer(3, 1, lowest);
+        assertThat(next(featureLevelUpgrade(new FeatureLevels(1, 0, 16 << 20, 64 << 20))))
+                .isEqualTo(lowest);
+    }
+}

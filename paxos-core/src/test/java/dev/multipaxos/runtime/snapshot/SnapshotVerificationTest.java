@@ -1,0 +1,228 @@
+package dev.multipaxos.runtime.snapshot;
+
+import static dev.multipaxos.runtime.snapshot.SnapshottingNode.NEW;
+import static dev.multipaxos.runtime.snapshot.SnapshottingNode.RETENTION;
+import static dev.multipaxos.runtime.snapshot.SnapshottingNode.restored;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.core.Record;
+import dev.multipaxos.runtime.journal.JournalMetadata;
+import dev.multipaxos.runtime.snapshot.SnapshottingNode.Stateless;
+import dev.multipaxos.spi.StorageException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests that the log is kept while a snapshot is unverified, that is, not yet known to be restorable. */
+class SnapshotVerificationTest {
+
+    private final SnapshotsInMemory store = new SnapshotsInMemory();
+
+    /** Takes a snapshot and asserts that it is promoted as soon as the journal has grown by more than {@code bytes}. */
+    private void assertUnverifiedFor(SnapshottingNode node, long bytes) throws StorageException {
+        node.snapshotAt(20);
+        node.grow(bytes);
+        assertThat(store.onTrial(1)).isNotNull();
+        assertThat(node.trimmedUpTo()).isLessThan(20);
+        node.grow(1);
+        assertThat(store.onTrial(1)).isNull();
+        assertThat(node.trimmedUpTo()).isEqualTo(20);
+    }
+
+    @Test
+    void before_any_restore_only_the_first_snapshot_has_a_long_verification_period() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        assertUnverifiedFor(node, 5_500);
+        node.snapshotAt(21);
+        assertThat(node.trimmedUpTo()).isEqualTo(21);
+    }
+
+    @Test
+    void after_a_start_from_a_snapshot_the_verification_period_equals_the_normal_log_retention() throws Exception {
+        assertUnverifiedFor(new SnapshottingNode(store, RETENTION, restored(5, 5)), 1_500);
+    }
+
+    @Test
+    void the_verification_period_stays_long_after_a_restore_if_a_later_snapshot_was_discarded() throws Exception {
+        store.dismissed = true;
+        assertUnverifiedFor(new SnapshottingNode(store, RETENTION, restored(5, 5)), 5_500);
+    }
+
+    @Test
+    void an_unverified_snapshot_is_promoted_when_disk_space_is_low() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.snapshotAt(5);
+        node.snapshots().onDiskSpace(false);
+        node.sweep();
+        assertThat(node.trims).isEmpty();
+        assertThat(node.covered).isEmpty();
+        node.snapshots().onDiskSpace(true);
+        node.sweep();
+        assertThat(node.trimmedUpTo()).isEqualTo(5);
+        assertThat(node.covered).containsExactly(5L);
+    }
+
+    @Test
+    void an_unverified_snapshot_is_promoted_when_a_member_needs_a_snapshot() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.executeUpTo(5);
+        node.snapshots().want(false);
+        node.work();
+        assertThat(store.latest(1)).isEqualTo(store.ids.get(5L)).isNotNull();
+    }
+
+    @Test
+    void a_snapshot_that_cannot_be_promoted_is_replaced_and_the_log_is_kept_until_then() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION.withSnapshotEveryBytes(0), NEW);
+        node.snapshotAt(5);
+        store.settleFails = true;
+        node.grow(10_000);
+        assertThat(node.trims).isEmpty();
+        for (int i = 0; i < 60; i++) {
+            node.sweep();
+        }
+        assertThat(node.taken).containsExactly(5L, 5L);
+        assertThat(node.trimmedUpTo()).isEqualTo(5);
+    }
+
+    @Test
+    void after_a_failed_restore_the_log_is_kept_even_if_disk_space_is_low() throws Exception {
+        store.dismissed = true;
+        store.restoreFailed = true;
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.snapshotAt(5);
+        node.snapshots().onDiskSpace(true);
+        node.grow(1L << 40);
+        assertThat(node.trims).isEmpty();
+    }
+
+    @Test
+    void a_completely_read_peer_snapshot_proves_that_restore_works_despite_an_earlier_failure() throws Exception {
+        store.dismissed = true;
+        store.restoreFailed = true;
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.snapshots().onInstalled(new Snapshots.View(12, 77, 0));
+        assertUnverifiedFor(node, 1_500);
+    }
+
+    @Test
+    void a_possibly_incomplete_state_is_not_snapshotted_during_the_verification_period() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.snapshots().onInstalled(new Snapshots.View(12, 77, 1));
+        node.snapshotAt(20);
+        assertThat(node.taken).isEmpty();
+        node.grow(5_501);
+        assertThat(node.taken).as("the verification period is over").containsExactly(20L);
+    }
+
+    /**
+     * Creates a node whose startup left one byte of the unverified snapshot of slot 5 unread. The snapshot of slot 3 is
+     * verified.
+     */
+    private SnapshottingNode startedInPart(long installedUpTo) throws StorageException {
+        store.put(3, new byte[10]);
+        store.unverified = store.put(5, new byte[10]);
+        JournalMetadata journalMetadata = new JournalMetadata();
+        journalMetadata.note(new Record.Installed(installedUpTo));
+        InitialSnapshotState initialSnapshotState = new InitialSnapshotState(new Snapshots.View(5, 77, 1), 0, 0, 5, -1);
+        SnapshottingNode node =
+                new SnapshottingNode(store, RETENTION, initialSnapshotState, journalMetadata, new Stateless());
+        node.sweep();
+        return node;
+    }
+
+    @Test
+    void a_snapshot_read_only_in_part_at_startup_is_discarded_and_the_log_after_the_previous_one_stays()
+            throws Exception {
+        SnapshottingNode node = startedInPart(4);
+        assertThat(store.ids).containsOnlyKeys(3L);
+        assertThat(node.trimmedUpTo()).isEqualTo(3);
+    }
+
+    /**
+     * Ends the verification with the log trimmed up to slot 3, whose snapshot has {@code bytes} of its ten bytes left.
+     * Returns the slot of the snapshot that is then in use.
+     */
+    private long snapshotInUseAfterTrim(int bytes) {
+        store.contents.put(store.put(3, new byte[10]), new byte[bytes]);
+        store.unverified = store.put(5, new byte[10]);
+        return new SnapshottingNode(store, RETENTION, NEW).job.endTrial(false, 3);
+    }
+
+    @Test
+    void after_a_trim_a_partly_read_snapshot_is_discarded_only_if_the_previous_one_is_intact() {
+        assertThat(snapshotInUseAfterTrim(10)).isEqualTo(3);
+        assertThat(snapshotInUseAfterTrim(9)).isEqualTo(5);
+        assertThat(store.openReaders).isZero();
+    }
+
+    @Test
+    void a_partly_read_snapshot_is_promoted_if_the_log_never_contained_its_slots() throws Exception {
+        SnapshottingNode node = startedInPart(5);
+        assertThat(store.latest(1)).isEqualTo(store.ids.get(5L)).isNotNull();
+        assertThat(node.trimmedUpTo()).isEqualTo(5);
+    }
+
+    @Test
+    @Timeout(60)
+    void an_unverified_snapshot_is_written_only_after_the_journal_records_its_slots_as_chosen() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.executeUpTo(5);
+        node.recordChosenUpTo(4);
+        FutureTask<Boolean> step = new FutureTask<>(node.job::step);
+        Thread thread = new Thread(step);
+        thread.start();
+        try {
+            awaitState(thread, Thread.State.WAITING);
+            CompletableFuture<Long> answer = node.ask();
+            node.runApplier();
+            awaitState(thread, Thread.State.TIMED_WAITING);
+            assertThat(store.ids).isEmpty();
+
+            node.recordChosenUpTo(5);
+            assertThat(step.get()).isTrue();
+            assertThat(store.ids).containsOnlyKeys(5L);
+            node.work();
+            assertThat(answer).isCompletedWithValue(5L);
+        } finally {
+            node.job.finish();
+            thread.join();
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void the_snapshot_thread_is_woken_for_a_promotion_and_for_shutdown() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.snapshotAt(5);
+        FutureTask<Boolean> settling = waitingStep(node.job);
+        node.snapshots().onDiskSpace(true);
+        node.snapshots().sweep();
+        assertThat(settling.get()).isTrue();
+        assertThat(store.onTrial(1)).isNull();
+
+        FutureTask<Boolean> last = waitingStep(node.job);
+        node.job.finish();
+        assertThat(last.get()).isFalse();
+    }
+
+    private static FutureTask<Boolean> waitingStep(SnapshotJob job) throws InterruptedException {
+        FutureTask<Boolean> step = new FutureTask<>(job::step);
+        Thread thread = new Thread(step);
+        thread.setDaemon(true);
+        thread.start();
+        awaitState(thread, Thread.State.WAITING);
+        assertThat(step.isDone()).isFalse();
+        return step;
+    }
+
+    private static void awaitState(Thread thread, Thread.State state) throws InterruptedException {
+        while (thread.isAlive() && thread.getState() != state) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("the thread is " + thread.getState() + ", not " + state);
+            }
+            Thread.onSpinWait();
+        }
+    }
+}

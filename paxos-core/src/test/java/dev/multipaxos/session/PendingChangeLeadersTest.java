@@ -1,0 +1,41 @@
+package dev.multipaxos.session;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class PendingChangeLeadersTest {
+
+    private static final long SECOND = 1_000_000_000;
+
+    private final PendingChangeLeaders leaders = new PendingChangeLeaders(7);
+
+    @Test
+    void a_cancelled_change_ends_as_soon_as_every_leader_has_dropped_it() {
+        leaders.ask(1);
+        leaders.ask(2);
+        assertThat(leaders.isOver(false, 0)).isFalse();
+        assertThat(leaders.isOver(true, 0)).isFalse();
+        leaders.refused(2);
+        assertThat(leaders.isOver(true, SECOND)).isFalse();
+        leaders.refused(1);
+        assertThat(leaders.isOver(true, SECOND)).isTrue();
+    }
+
+    @Test
+    void cancellation_waits_only_five_seconds_for_an_unresponsive_leader() {
+        leaders.ask(1);
+        assertThat(leaders.isOver(true, 100 * SECOND)).isFalse();
+        assertThat(leaders.isOver(true, 104 * SECOND)).isFalse();
+        assertThat(leaders.isOver(true, 105 * SECOND)).isTrue();
+        assertThat(leaders.areNone()).isFalse();
+    }
+
+    @Test
+    void to_string_lists_the_leaders_as_the_start_of_a_sentence() {
+        leaders.ask(3);
+        assertThat(leaders).hasToString("node 3 was");
+        leaders.ask(1);
+        assertThat(leaders).hasToString("nodes 1, 3 were");
+    }
+}

@@ -1,0 +1,126 @@
+package dev.multipaxos.live;
+
+import dev.multipaxos.ranges.RangeStatus;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Caches the most recent status of the ranges. A query may take as long as the client's timeout, so {@link #poll} never
+ * waits: it only starts a background refresh, one at a time. Queries are sent only as a result of that method.
+ * Thread-safe; all state is guarded by this.
+ */
+final class RangeStatusCache implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RangeStatusCache.class);
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** After this long without a poll, the previous sample is too old to give a current rate. */
+    private static final long UNWATCHED_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final Supplier<List<RangeStatus>> status;
+    private final LongSupplier nanos;
+    private final CallRates rates = new CallRates();
+
+    private List<Map<String, @Nullable Object>> ranges = List.of(); // empty until the first response
+    private long rangesNanos; // when the cached status was requested
+    private String problem = ""; // why the last query failed
+    private @Nullable Thread refreshThread;
+    private long askedNanos;
+    private long endedNanos;
+    private boolean closed;
+
+    RangeStatusCache(Supplier<List<RangeStatus>> status, LongSupplier nanos) {
+        this.status = status;
+        this.nanos = nanos;
+        this.endedNanos = nanos.getAsLong() - PAUSE_NANOS;
+    }
+
+    /** {@return the cached status, for {@link Json}} */
+    synchronized Map<String, Object> poll() {
+        long now = nanos.getAsLong();
+        if (refreshThread == null && !closed && now - endedNanos >= PAUSE_NANOS) {
+            if (now - endedNanos > UNWATCHED_NANOS) {
+                rates.reset();
+            }
+            askedNanos = now;
+            Thread thread = new Thread(this::queryStatus, "paxos-live-ranges");
+            thread.setDaemon(true);
+            thread.start();
+            refreshThread = thread;
+        }
+        return Map.of(
+                "ranges",
+                ranges,
+                "ageMillis",
+                ranges.isEmpty() ? 0 : TimeUnit.NANOSECONDS.toMillis(now - rangesNanos),
+                "waitingMillis",
+                refreshThread == null ? 0 : TimeUnit.NANOSECONDS.toMillis(now - askedNanos),
+                "problem",
+                problem);
+    }
+
+    private void queryStatus() {
+        try {
+            answered(status.get());
+        } catch (RuntimeException e) {
+            LOG.debug("failed to list the ranges", e);
+            failed(e);
+        }
+    }
+
+    /**
+     * Stores a response. The counters are dated to the start of the query, because a query is only slow when it waits
+     * for unresponsive ranges.
+     */
+    private synchronized void answered(List<RangeStatus> answer) {
+        Map<Integer, Double> perSecond = rates.next(answer, askedNanos);
+        ranges = answer.stream()
+                .map(range -> fields(range, perSecond.get(range.range())))
+                .toList();
+        rangesNanos = askedNanos;
+        problem = "";
+        ended();
+    }
+
+    private synchronized void failed(RuntimeException failure) {
+        problem = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+        ended();
+    }
+
+    private void ended() {
+        endedNanos = nanos.getAsLong();
+        refreshThread = null;
+    }
+
+    private static Map<String, @Nullable Object> fields(RangeStatus range, @Nullable Double callsPerSecond) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        fields.put("range", range.range());
+        fields.put("start", range.start());
+        fields.put("pinned", range.pinned());
+        fields.put("answers", range.answers());
+        fields.put("hosts", range.hosts());
+        fields.put("leader", range.leader());
+        fields.put("bytes", range.bytes());
+        fields.put("rate", callsPerSecond == null ? null : Math.round(callsPerSecond * 10) / 10.0);
+        fields.put("held", range.held());
+        fields.put("decided", range.decided());
+        fields.put("transferring", range.transferring());
+        return fields;
+    }
+
+    /** Interrupts the pending query and prevents further ones. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (refreshThread != null) {
+            refreshThread.interrupt();
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.multipaxos.ranges.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.proto.RangesProto.Border;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Route;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Summary;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Implements the administrative operations that list, split and merge ranges. Thread-safe. */
+public final class RangeAdmin {
+
+    /** A range and the summary that it reported, which is null if the range did not respond. */
+    public record Described(Route route, @Nullable Summary summary) {}
+
+    private static final long POLL_NANOS = 50_000_000;
+
+    private final Caller caller;
+
+    public RangeAdmin(Caller caller) {
+        this.caller = caller;
+    }
+
+    /** {@return all ranges in the order of their keys} */
+    public CompletableFuture<List<Described>> describe() {
+        return describe(ByteString.EMPTY, new ArrayList<>());
+    }
+
+    private CompletableFuture<List<Described>> describe(ByteString from, List<Described> found) {
+        return caller.read(
+                        GroupNames.DIRECTORY,
+                        Groups.Reach.LEADER,
+                        Request.newBuilder().setLookup(from))
+                .thenCompose(page -> Futures.all(
+                        page.getRoutesList().stream().map(this::describe).toList()))
+                .thenCompose(page -> {
+                    found.addAll(page);
+                    ByteString end =
+                            Span.of(page.get(page.size() - 1).route().getKeys()).end();
+                    return end.equals(Span.ALL.end()) ? completedFuture(found) : describe(end, found);
+                });
+    }
+
+    private CompletableFuture<Described> describe(Route route) {
+        return caller.describe(route.getRange(), Groups.Reach.LEADER, Measure.NOTHING)
+                .handle((answer, failure) ->
+                        new Described(route, failure == null && answer.hasSummary() ? answer.getSummary() : null));
+    }
+
+    /** {@return a future that completes when a range starts at the key and that boundary is pinned} */
+    public CompletableFuture<Void> split(ByteString key, Duration deadline) {
+        return change(
+                Request.newBuilder().setSplit(border(key)), key, new RetryBackoff(caller.groups, deadline), false);
+    }
+
+    /** {@return a future that completes when no range starts at the key} */
+    public CompletableFuture<Void> merge(ByteString key, Duration deadline) {
+        return change(
+                Request.newBuilder().setMerge(border(key)), key, new RetryBackoff(caller.groups, deadline), false);
+    }
+
+    private static Border border(ByteString key) {
+        return Border.newBuilder().setKey(key).build();
+    }
+
+    /** Polls the directory, which records a transfer, reports one in progress, or reports that the change is done. */
+    private CompletableFuture<Void> change(
+            Request.Builder command, ByteString key, RetryBackoff retryBackoff, boolean isRecorded) {
+        return caller.propose(GroupNames.DIRECTORY, command)
+                .exceptionallyCompose(failure -> failedFuture(
+                        isRecorded ? outcomeUnknown(key, Futures.cause(failure).getMessage()) : failure))
+                .thenCompose(answer -> {
+                    if (answer.getStatus() == Status.DONE) {
+                        return Futures.done();
+                    } else if (isRecorded && answer.getStatus() == Status.OK) {
+                        return failedFuture(outcomeUnknown(
+                                key,
+                                "the first attempt was aborted, for example because the hosts have"
+                                        + " reached groupsMax"));
+                    } else if (retryBackoff.isOver()) {
+                        return failedFuture(outcomeUnknown(
+                                key,
+                                "it has not finished after "
+                                        + retryBackoff.passed().toSeconds()
+                                        + " s, and needs a majority of both ranges"));
+                    }
+                    return caller.groups
+                            .sleep(POLL_NANOS)
+                            .handle((slept, closed) -> isRecorded || answer.getStatus() == Status.OK)
+                            .thenCompose(noted -> change(command, key, retryBackoff, noted));
+                });
+    }
+
+    private static PaxosException outcomeUnknown(ByteString key, @Nullable String why) {
+        return new PaxosException.OutcomeUnknown("the split or merge at " + Span.show(key)
+                + " may still happen (see the hosts' logs for details): " + why);
+    }
+}

@@ -1,0 +1,111 @@
+package dev.multipaxos.ranges.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.multipaxos.ranges.RangesException;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Read;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.concurrent.CompletableFuture;
+
+/** A view that reads all ranges at one timestamp, chosen by its first read. Used by one step at a time. */
+public final class SnapshotRead implements Source {
+
+    /** An older view would leave too little of the one minute for which versions are retained. */
+    private static final long AGE_MICROS_MAX = 30_000_000;
+
+    private final RangeClient client;
+    private final long ageMicros; // 0 for a view that must be current
+
+    // Until the timestamp is fixed, "at" is the preferred timestamp and "floor" is the lowest acceptable one.
+    private boolean isFixed;
+    private long at;
+    private long floor;
+
+    private long newest;
+
+    SnapshotRead(RangeClient client, long ageMicros) {
+        this.client = client;
+        this.ageMicros = Math.min(ageMicros, AGE_MICROS_MAX);
+    }
+
+    /** {@return the view's timestamp; 0 before the first read} */
+    public long timestamp() {
+        return isFixed ? at : 0;
+    }
+
+    @Override
+    public CompletableFuture<Page> read(Span keys, int limit) {
+        Groups.Reach reach = ageMicros == 0 ? Groups.Reach.LEADER : Groups.Reach.NEAREST;
+        RetryBackoff retryBackoff = client.caller.retryBackoff();
+        return isFixed
+                ? read(keys, limit, reach, retryBackoff)
+                : client.caller.time.now().thenCompose(now -> {
+                    long seen = client.caller.seen();
+                    at = Math.max(now.getLatest(), seen) - ageMicros;
+                    floor = now.getBounded() ? at : seen - ageMicros;
+                    return read(keys, limit, reach, retryBackoff);
+                });
+    }
+
+    private CompletableFuture<Page> read(Span keys, int limit, Groups.Reach reach, RetryBackoff retryBackoff) {
+        return client.routes.find(keys.start()).thenCompose(place -> {
+            Span asked = keys.below(place.keys().end());
+            Read.Builder read = Read.newBuilder()
+                    .setKeys(asked.toKeys())
+                    .setLimit(limit)
+                    .setAt(Math.max(at, 1))
+                    .setOrLater(!isFixed);
+            return client.caller
+                    .read(place.range(), reach, Request.newBuilder().setRead(read))
+                    .thenCompose(answer -> answer.getStatus() == Status.OK
+                            ? completedFuture(take(Page.of(asked, answer)))
+                            : handleRejection(place.range(), asked, answer, retryBackoff)
+                                    .thenCompose(past -> read(keys, limit, Groups.Reach.LINEARIZABLE, retryBackoff)));
+        });
+    }
+
+    private Page take(Page page) {
+        isFixed = true;
+        at = page.timestamp();
+        floor = at;
+        newest = Math.max(newest, page.newest());
+        return page;
+    }
+
+    private CompletableFuture<Void> handleRejection(int range, Span keys, Answer answer, RetryBackoff retryBackoff) {
+        return switch (answer.getStatus()) {
+            case BEHIND -> client.advanceClock(range).thenCompose(heard -> onClockAdvanced(range, heard, retryBackoff));
+            case FORGOTTEN ->
+                failedFuture(new RangesException.TooOld("the view reads at " + Time.show(at) + ", but range " + range
+                        + " is at " + Time.show(answer.getClock())
+                        + ". A range keeps overwritten versions for 60 s, and at most 32 MiB of them: read"
+                        + " less in one view, and continue in a new view"));
+            default -> client.prepareRetry(range, keys, answer, retryBackoff);
+        };
+    }
+
+    /** Lowers an estimated timestamp to the range's own clock, but not below the floor. */
+    private CompletableFuture<Void> onClockAdvanced(int range, Answer heard, RetryBackoff retryBackoff) {
+        if (heard.getStatus() == Status.AHEAD) {
+            return retryBackoff.isOver()
+                    ? failedFuture(Caller.ahead(range, heard, retryBackoff))
+                    : retryBackoff.pause();
+        } else if (heard.getStatus() == Status.OK) {
+            at = Math.max(floor, Math.min(at, heard.getClock()));
+        }
+        return at <= heard.getClock() && !retryBackoff.isOver()
+                ? Futures.done()
+                : retryBackoff.pause(() -> "the clock of range " + range + " has not reached " + Time.show(at));
+    }
+
+    /** {@return a future that completes when the results may be returned, because every later view will see them} */
+    public CompletableFuture<Void> end() {
+        return ageMicros == 0 && newest > 0
+                ? client.caller.time.awaitPast(newest, client.caller.retryBackoff())
+                : Futures.done();
+    }
+}

@@ -1,0 +1,81 @@
+package dev.multipaxos.ranges.client;
+
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Decision;
+import dev.multipaxos.ranges.proto.RangesProto.Holder;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Resolves multi-range transactions, whichever client started them. Thread-safe. */
+public final class TransactionResolver {
+
+    /**
+     * The number of backoff pauses before a blocked client queries the coordinator. The blocking transaction's own
+     * client usually finishes it sooner.
+     */
+    private static final int PAUSES_BEFORE_ASKING = 2;
+
+    /** After waiting this long, a client advances the coordinator's clock so that the transaction can expire. */
+    private static final Duration ADVANCE_CLOCK_AFTER = Duration.ofMillis(500);
+
+    private final Caller caller;
+
+    public TransactionResolver(Caller caller) {
+        this.caller = caller;
+    }
+
+    /** Resolves a blocking transaction if its own client does not appear to be finishing it. */
+    public CompletableFuture<Void> onBlocked(int range, Holder holder, RetryBackoff retryBackoff) {
+        return retryBackoff.pauses() < PAUSES_BEFORE_ASKING
+                ? Futures.done()
+                : resolve(range, holder, retryBackoff.passed().compareTo(ADVANCE_CLOCK_AFTER) >= 0);
+    }
+
+    /**
+     * Queries the coordinator, and finishes the transaction in a range if the outcome is known. A coordinator is
+     * removed only after all its commits have been finished in every range.
+     *
+     * @param advancesClock whether to use a command, which advances the coordinator's clock, instead of a query
+     */
+    public CompletableFuture<Void> resolve(int range, Holder holder, boolean advancesClock) {
+        Request.Builder ask = Request.newBuilder().setAsk(holder);
+        CompletableFuture<Answer> asked = advancesClock
+                ? caller.proposeTimed(holder.getCoordinator(), ask)
+                : caller.read(holder.getCoordinator(), Groups.Reach.LINEARIZABLE, ask);
+        return asked.thenCompose(answer -> switch (answer.getStatus()) {
+            case OK -> finish(List.of(range), holder.getTransaction(), answer.getTimestamp());
+            case LATE, MOVED -> abort(List.of(range), holder.getTransaction());
+            default -> Futures.done();
+        });
+    }
+
+    /** Finishes a commit in all participants. Only then may the coordinator forget it (R5). */
+    public CompletableFuture<Void> complete(int coordinator, Decision commit) {
+        return finish(commit.getParticipantsList(), commit.getTransaction(), commit.getTimestamp())
+                .thenCompose(finished ->
+                        caller.propose(coordinator, Request.newBuilder().setForget(commit.getTransaction())))
+                .thenAccept(forgotten -> {});
+    }
+
+    CompletableFuture<Void> abort(List<Integer> ranges, long transaction) {
+        return finish(ranges, transaction, 0);
+    }
+
+    private CompletableFuture<Void> finish(List<Integer> ranges, long transaction, long timestamp) {
+        Decision decision = Decision.newBuilder()
+                .setTransaction(transaction)
+                .setTimestamp(timestamp)
+                .build();
+        return CompletableFuture.allOf(ranges.stream()
+                .map(range -> caller.propose(range, Request.newBuilder().setFinish(decision)))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** {@return a description of the blocking transaction, for an error message} */
+    public static String describe(int range, Holder holder) {
+        return "a transaction holds keys in range " + range + ", and range " + holder.getCoordinator()
+                + " has not reported its outcome";
+    }
+}

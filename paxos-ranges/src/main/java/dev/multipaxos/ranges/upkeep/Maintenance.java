@@ -1,0 +1,111 @@
+package dev.multipaxos.ranges.upkeep;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Nothing;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Transfer;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Maintains the ranges that a host leads. It keeps no essential state: each step is recorded in a log, so the next
+ * leader can resume. Ticks come from one thread at a time.
+ */
+public final class Maintenance {
+
+    /** The interval at which {@link #tick} must be called. */
+    public static final Duration TICK = Duration.ofMillis(500);
+
+    private final Caller caller;
+    private final Hosting hosting;
+    private final Policy policy;
+    private final RetriedTask bootstrapTask = new RetriedTask("creating the range directory");
+    private final RetriedTask transferring = new RetriedTask("a split or merge");
+    private Map<Integer, RangeMaintainer> keepers = Map.of();
+
+    private volatile boolean isBootstrapped;
+    private volatile long lastTransfer;
+
+    public Maintenance(Caller caller, Hosting hosting, Policy policy) {
+        this.caller = caller;
+        this.hosting = hosting;
+        this.policy = policy;
+    }
+
+    public void tick() {
+        if (!isBootstrapped) {
+            bootstrapTask.run(() -> bootstrap().thenRun(() -> isBootstrapped = true));
+        }
+        Map<Integer, RangeMaintainer> present = new TreeMap<>();
+        for (Hosting.Led led : hosting.led()) {
+            RangeMaintainer rangeMaintainer = keepers.get(led.range());
+            rangeMaintainer = rangeMaintainer != null
+                    ? rangeMaintainer
+                    : new RangeMaintainer(caller, hosting, policy, led.range());
+            present.put(led.range(), rangeMaintainer);
+            rangeMaintainer.tick(led);
+        }
+        keepers = present;
+        if (isBootstrapped && !present.isEmpty()) {
+            transferring.run(() -> transfer(present.keySet()));
+        }
+    }
+
+    /**
+     * Bootstraps the directory and the first range. Neither is recreated after it was removed, because an empty group
+     * would claim keys that other ranges own.
+     */
+    private CompletableFuture<Void> bootstrap() {
+        Request question = Request.newBuilder().setKnows(GroupNames.FIRST).build();
+        return caller.groups()
+                .read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question)
+                .thenAccept(there -> {})
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof PaxosException.NotHere
+                        ? createInitialGroups()
+                        : failedFuture(failure));
+    }
+
+    private CompletableFuture<Void> createInitialGroups() {
+        return caller.describe(GroupNames.FIRST, Groups.Reach.LINEARIZABLE, Measure.NOTHING)
+                .thenCompose(first -> {
+                    if (first.hasSummary()
+                            && !Span.of(first.getSummary().getKeys()).equals(Span.ALL)) {
+                        throw new PaxosException.NotExecuted(
+                                "ranges exist, but their directory was removed. It cannot be recreated:"
+                                        + " start again with empty hosts");
+                    }
+                    return hosting.create(GroupNames.FIRST);
+                })
+                .thenCompose(created -> hosting.create(GroupNames.DIRECTORY))
+                .thenAccept(created -> {});
+    }
+
+    /**
+     * Drives one transfer whose source range this host leads. Transfers are picked round-robin, because one may be
+     * stuck.
+     */
+    private CompletableFuture<Void> transfer(Set<Integer> led) {
+        Request.Builder question = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
+        return caller.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question).thenCompose(answer -> {
+            long last = lastTransfer;
+            Optional<Transfer> next = answer.getTransfersList().stream()
+                    .filter(transfer -> led.contains(transfer.getFrom()))
+                    .min(Comparator.comparing(transfer -> transfer.getId() <= last));
+            next.ifPresent(transfer -> lastTransfer = transfer.getId());
+            return next.isPresent() ? new TransferDriver(caller, hosting, next.get()).run() : Futures.done();
+        });
+    }
+}

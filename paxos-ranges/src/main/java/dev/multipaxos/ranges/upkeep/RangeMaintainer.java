@@ -1,0 +1,139 @@
+package dev.multipaxos.ranges.upkeep;
+
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.client.TransactionResolver;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Decision;
+import dev.multipaxos.ranges.proto.RangesProto.Holder;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Nothing;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Summary;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Maintains one range while this host leads it: finishes abandoned transactions, triggers the collection of old
+ * versions, and removes the range when it is no longer needed. A quiescent range with no pending work is skipped. One
+ * check runs at a time and owns the fields.
+ */
+final class RangeMaintainer {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RangeMaintainer.class);
+
+    /** The interval at which an idle range's clock is advanced while the range has old versions. */
+    private static final long CLOCK_ADVANCE_NANOS = 5_000_000_000L;
+
+    private final Caller caller;
+    private final TransactionResolver transactionResolver;
+    private final Hosting hosting;
+    private final int range;
+    private final SplitMergePolicy splitMergePolicy;
+
+    // The cleanup of abandoned transactions is a separate task, because it waits for other ranges and must not delay
+    // the checks.
+    private final RetriedTask checkTask;
+    private final RetriedTask cleanupTask;
+
+    private long chosenUpTo = -1;
+    private boolean isSettled;
+    private Set<Long> openBefore = Set.of(); // transactions held or decided at the previous check
+    private long clock;
+    private long clockMovedNanos;
+
+    RangeMaintainer(Caller caller, Hosting hosting, Policy policy, int range) {
+        this.caller = caller;
+        this.transactionResolver = new TransactionResolver(caller);
+        this.hosting = hosting;
+        this.range = range;
+        this.splitMergePolicy = new SplitMergePolicy(caller, policy, range);
+        this.checkTask = new RetriedTask("maintenance of range " + range);
+        this.cleanupTask = new RetriedTask("cleanup of abandoned transactions in range " + range);
+    }
+
+    void tick(Hosting.Led led) {
+        checkTask.run(() -> {
+            if (isSettled && !led.isAwake() && led.chosenUpTo() == chosenUpTo && !splitMergePolicy.isDue()) {
+                return Futures.done();
+            }
+            isSettled = false;
+            chosenUpTo = led.chosenUpTo();
+            return describe().thenCompose(answer -> answer.hasSummary() ? check(answer) : Futures.done());
+        });
+    }
+
+    /** Reads linearizably, because a stale summary could cause newer pending work to be skipped. */
+    private CompletableFuture<Answer> describe() {
+        return caller.describe(range, Groups.Reach.LINEARIZABLE, Measure.NOTHING);
+    }
+
+    private CompletableFuture<Void> check(Answer answer) {
+        Summary summary = answer.getSummary();
+        Set<Long> before = openBefore;
+        cleanupTask.run(() -> sweep(summary, before));
+        openBefore = Stream.concat(
+                        summary.getHoldersList().stream().map(Holder::getTransaction),
+                        summary.getDecisionsList().stream().map(Decision::getTransaction))
+                .collect(Collectors.toSet());
+        if (Span.of(summary.getKeys()).isEmpty()) {
+            return removeIfDone();
+        }
+        return age(summary, answer.getClock())
+                .thenCompose(aged -> splitMergePolicy.evaluate(summary))
+                .thenRun(() -> isSettled = openBefore.isEmpty() && !summary.getHasOldVersions());
+    }
+
+    /**
+     * Finishes the transactions that were already pending at the previous check, whose clients have probably failed.
+     */
+    private CompletableFuture<Void> sweep(Summary summary, Set<Long> before) {
+        return CompletableFuture.allOf(Stream.concat(
+                        summary.getHoldersList().stream()
+                                .filter(holder -> before.contains(holder.getTransaction()))
+                                .map(holder -> transactionResolver.resolve(range, holder, true)),
+                        summary.getDecisionsList().stream()
+                                .filter(commit -> before.contains(commit.getTransaction()))
+                                .map(commit -> transactionResolver.complete(range, commit)))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Only commands collect old versions, so that all members keep the same ones. */
+    private CompletableFuture<?> age(Summary summary, long clockNow) {
+        long nanos = caller.groups().nanoTime();
+        if (clockNow != clock) {
+            clock = clockNow;
+            clockMovedNanos = nanos;
+        }
+        return summary.getHasOldVersions() && nanos - clockMovedNanos >= CLOCK_ADVANCE_NANOS
+                ? caller.proposeTimed(range, Request.newBuilder().setHear(Nothing.getDefaultInstance()))
+                : Futures.done();
+    }
+
+    /**
+     * Removes the range once the directory no longer lists it and it has no unfinished commit. An unlisted range never
+     * receives keys again, so it coordinates no new commits. Existing commits must finish first, because a client that
+     * queries a removed coordinator treats the transaction as aborted.
+     */
+    private CompletableFuture<Void> removeIfDone() {
+        return caller.read(
+                        GroupNames.DIRECTORY,
+                        Groups.Reach.LINEARIZABLE,
+                        Request.newBuilder().setKnows(range))
+                .thenCompose(known -> known.getStatus() == Status.OK
+                        ? Futures.done()
+                        : describe()
+                                .thenCompose(last -> last.getSummary().getDecisionsCount() > 0
+                                        ? Futures.done()
+                                        : hosting.remove(range)
+                                                .thenRun(() -> LOG.info("removed empty range {}", range))));
+    }
+}

@@ -1,0 +1,42 @@
+package dev.multipaxos.ranges.upkeep;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.client.Futures;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A background task that a later tick restarts once it has completed or failed. Started by one thread at a time. */
+final class RetriedTask {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RetriedTask.class);
+
+    private final String what;
+    private CompletableFuture<?> last = Futures.done();
+    private volatile long failures; // consecutive failures
+
+    RetriedTask(String what) {
+        this.what = what;
+    }
+
+    void run(Supplier<CompletableFuture<?>> work) {
+        if (last.isDone()) {
+            last = Futures.done().thenCompose(nothing -> work.get()).whenComplete((result, failure) -> {
+                long count = failure == null ? 0 : failures + 1;
+                failures = count;
+                // A single failure is normal during an election or restart. Repeated failures are logged exponentially
+                // less often.
+                if (failure != null && !(Futures.cause(failure) instanceof PaxosException) && count == 1) {
+                    LOG.warn("{} failed and will be retried", what, Futures.cause(failure));
+                } else if (failure != null && count > 1 && Long.bitCount(count) == 1) {
+                    LOG.warn(
+                            "{} failed {} times in a row and will be retried: {}",
+                            what,
+                            count,
+                            Futures.cause(failure).getMessage());
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,148 @@
+package dev.multipaxos.ranges.upkeep;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Border;
+import dev.multipaxos.ranges.proto.RangesProto.Keys;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Summary;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides when a range splits or merges into the preceding range. One check runs at a time. */
+final class SplitMergePolicy {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SplitMergePolicy.class);
+
+    /** The interval between searches for a split point in an oversized range that has not split. */
+    private static final long MIDDLE_EVERY_NANOS = 10_000_000_000L;
+
+    /** A sample of a range's request counter. */
+    private record Count(int range, long calls, long nanos) {
+
+        /** {@return the requests per second since an earlier sample; infinite if the two are not comparable} */
+        double rateSince(@Nullable Count earlier) {
+            return earlier == null || earlier.range != range || earlier.calls > calls
+                    ? Double.POSITIVE_INFINITY
+                    : (calls - earlier.calls) * 1e9 / Math.max(1, nanos - earlier.nanos);
+        }
+    }
+
+    private final Caller caller;
+    private final Policy policy;
+    private final int range;
+
+    private @Nullable Count lastSample;
+    private long calmNanos; // when the rate was last below the split threshold
+    private long walkNanos; // the earliest time of the next search, unless the range's keys change
+    private Keys walked = Keys.getDefaultInstance();
+
+    // Adjacent ranges are compared at intervals of half of mergeAfter.
+    private long comparedNanos;
+    private @Nullable Count own;
+    private @Nullable Count below;
+    private int quietHalves;
+
+    SplitMergePolicy(Caller caller, Policy policy, int range) {
+        this.caller = caller;
+        this.policy = policy;
+        this.range = range;
+        this.comparedNanos = caller.groups().nanoTime();
+    }
+
+    /** {@return whether it is time to compare the range with its neighbour, even if it is quiescent} */
+    boolean isDue() {
+        return range != GroupNames.FIRST
+                && caller.groups().nanoTime() - comparedNanos >= TimeUnit.NANOSECONDS.convert(policy.mergeAfter()) / 2;
+    }
+
+    CompletableFuture<Void> evaluate(Summary summary) {
+        Count now = new Count(range, summary.getCalls(), caller.groups().nanoTime());
+        double rate = now.rateSince(lastSample);
+        lastSample = now;
+        if (Double.isInfinite(rate) || rate < policy.splitCallsPerSecond() || summary.getTransferring()) {
+            calmNanos = now.nanos();
+        }
+        if (summary.getTransferring()) {
+            return Futures.done();
+        } else if (now.nanos() - calmNanos >= TimeUnit.NANOSECONDS.convert(policy.splitAfter())) {
+            calmNanos = now.nanos();
+            return split(Measure.CALLS, Math.round(rate) + " requests per second");
+        } else if (summary.getBytes() > policy.splitBytes()
+                && (now.nanos() - walkNanos >= 0 || !walked.equals(summary.getKeys()))) {
+            walked = summary.getKeys();
+            walkNanos = now.nanos() + MIDDLE_EVERY_NANOS;
+            return split(Measure.BYTES, summary.getBytes() + " bytes");
+        }
+        return isDue() ? compare(summary, now) : Futures.done();
+    }
+
+    private CompletableFuture<Void> split(Measure measure, String why) {
+        return describe(range, measure).thenCompose(summary -> {
+            if (summary.hasMiddle()) {
+                Request.Builder split = Request.newBuilder().setSplit(border(summary.getMiddle()));
+                return begin(split, "splits at " + Span.show(summary.getMiddle()) + ": it has " + why);
+            }
+
+            return Futures.done();
+        });
+    }
+
+    private CompletableFuture<Void> compare(Summary summary, Count now) {
+        comparedNanos = now.nanos();
+        if (summary.getBytes() >= policy.mergeBytes()) {
+            own = null;
+            return Futures.done();
+        }
+        ByteString start = summary.getKeys().getStart();
+        return caller.read(
+                        GroupNames.DIRECTORY,
+                        Groups.Reach.LEADER,
+                        Request.newBuilder().setBelow(start))
+                .thenCompose(found -> found.getRoutesCount() == 0
+                        ? Futures.done()
+                        : compare(summary, now, found.getRoutes(0).getRange()));
+    }
+
+    private CompletableFuture<Void> compare(Summary summary, Count now, int neighbour) {
+        return describe(neighbour, Measure.NOTHING).thenCompose(other -> {
+            Count theirs = new Count(neighbour, other.getCalls(), now.nanos());
+            boolean isQuiet = now.rateSince(own) + theirs.rateSince(below) <= policy.mergeCallsPerSecond();
+            own = now;
+            below = theirs;
+            quietHalves = isQuiet ? quietHalves + 1 : 0;
+            if (quietHalves < 2 || summary.getBytes() + other.getBytes() >= policy.mergeBytes()) {
+                return Futures.done();
+            }
+            Request.Builder merge =
+                    Request.newBuilder().setMerge(border(summary.getKeys().getStart()));
+            return begin(merge, "merges into range " + neighbour + ": both are small and have low load");
+        });
+    }
+
+    private CompletableFuture<Summary> describe(int which, Measure measure) {
+        return caller.describe(which, Groups.Reach.LEADER, measure).thenApply(Answer::getSummary);
+    }
+
+    private Border border(ByteString key) {
+        return Border.newBuilder().setKey(key).setRange(range).build();
+    }
+
+    private CompletableFuture<Void> begin(Request.Builder command, String what) {
+        return caller.propose(GroupNames.DIRECTORY, command).thenAccept(answer -> {
+            if (answer.getStatus() == Status.OK) {
+                LOG.info("range {} {}", range, what);
+            }
+        });
+    }
+}

@@ -1,0 +1,111 @@
+package dev.multipaxos.storage.directory;
+
+import dev.multipaxos.storage.disk.Disk;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.SegmentHeader;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes obsolete files in the background. Each file is truncated in steps before it is deleted. A file system that
+ * frees tens of megabytes at once delays the journal's fsyncs for longer than any other disk activity does. Deleting
+ * gigabytes may therefore take seconds, and no caller may wait for it.
+ */
+public final class BackgroundDeleter {
+    /** The maximum number of bytes that one step truncates. */
+    static final int STEP_BYTES = 4 * 1024 * 1024;
+
+    private static final Logger LOG = LoggerFactory.getLogger(BackgroundDeleter.class);
+
+    private final Disk disk;
+    private final Executor background;
+    private final Consumer<String> onGone;
+    private volatile boolean closing;
+
+    /** Creates a remover that passes to {@code onGone} the name of each file that was deleted or recycled. */
+    public BackgroundDeleter(Disk disk, Executor background, Consumer<String> onGone) {
+        this.onGone = onGone;
+        this.disk = disk;
+        this.background = background;
+    }
+
+    /**
+     * Deletes files. A crash or {@link #close} may leave any prefix of a file under its name, from the entire file to
+     * its first sixteenth. The next start must be able to recognize such remains as obsolete.
+     */
+    public void remove(List<String> names) {
+        background.execute(() -> {
+            boolean named = syncDirectory(); // A truncated file must never reappear under its old name.
+            for (String name : names) {
+                remove(name, named);
+            }
+            syncDirectory();
+        });
+    }
+
+    /**
+     * Deletes files whose names are already durable.
+     * @param names the files, which the next start must recognize as obsolete even if they are truncated
+     * @param takenOver called for each file; returns true if it has renamed the file for reuse
+     */
+    public void remove(List<String> names, Predicate<String> takenOver) {
+        background.execute(() -> {
+            boolean removed = false;
+            for (String name : names) {
+                if (takenOver.test(name)) {
+                    onGone.accept(name);
+                } else {
+                    remove(name, true);
+                    removed = true;
+                }
+            }
+            if (removed) {
+                syncDirectory();
+            }
+        });
+    }
+
+    private void remove(String name, boolean pieceByPiece) {
+        if (pieceByPiece) {
+            cut(name);
+        }
+        if (!closing && StorageDirectory.deleteIfPossible(disk, name)) {
+            onGone.accept(name);
+        }
+    }
+
+    private void cut(String name) {
+        try (DiskFile file = disk.open(name, true)) {
+            int step = SegmentHeader.roundUp(Math.max(1, Math.min(STEP_BYTES, file.size() / 16)));
+            for (long size = file.size() - step; size > 0 && !closing; size -= step) {
+                file.truncate(size);
+                file.force(true); // Otherwise the file system would merge the steps.
+            }
+        } catch (IOException e) {
+            LOG.debug("{}: could not be truncated in steps, and is deleted directly", disk.describe(name), e);
+        }
+    }
+
+    private boolean syncDirectory() {
+        try {
+            disk.syncDirectory();
+            return true;
+        } catch (IOException e) {
+            LOG.warn(
+                    "{}: files that were removed may appear again after a crash; the next start removes them",
+                    disk.describe(""),
+                    e);
+            return false;
+        }
+    }
+
+    /** Stops deleting. The next start deletes the remaining files. */
+    public void close() {
+        closing = true;
+    }
+}

@@ -1,0 +1,232 @@
+package dev.multipaxos.storage.directory;
+
+import dev.multipaxos.storage.disk.Disk;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.io.RedundantFile;
+import dev.multipaxos.storage.io.SpareSpace;
+import dev.multipaxos.storage.io.Writes;
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file {@code RESERVE}, whose zeros hold disk space that no other program can take. On a full disk it is renamed to
+ * become the next segment, and it is shortened whenever the replacement of a small file would not fit.
+ *
+ * <p>A full-size reserve has the size of a segment plus {@link #SMALL_BYTES}. Writing that much would delay startup, so
+ * startup creates a minimal reserve, and {@link SegmentPreallocator} extends it to full size when the journal grows. Thread-safe.
+ */
+public final class DiskReserve implements SpareSpace {
+    public static final String FILE = "RESERVE";
+
+    /** The space needed to replace the small metadata files, with a margin. */
+    static final int SMALL_BYTES = 64 * 1024;
+
+    /** A minimal reserve can become a segment of this size, unless segments are smaller. */
+    static final int MINIMAL_SEGMENT_BYTES = 1024 * 1024;
+
+    private static final int PAGE_BYTES = SegmentHeader.COPY_BYTES;
+
+    /** After a failure {@link #ensureMinimum} skips this many calls, because a quota can make every attempt fail. */
+    private static final int SKIPS_AFTER_FAILURE = 16;
+
+    private static final Logger LOG = LoggerFactory.getLogger(DiskReserve.class);
+
+    private final Disk disk;
+    private final int segmentBytes;
+    private final int wholeBytes;
+    private volatile long size; // The file size, in whole pages; 0 if there is no file.
+    private int skipsLeft; // guarded by this
+
+    DiskReserve(Disk disk, int segmentBytes) {
+        this.disk = disk;
+        this.segmentBytes = segmentBytes;
+        this.wholeBytes = segmentBytes + SMALL_BYTES;
+    }
+
+    /** Adopts the file of an earlier process, unless it is too large or does not consist of whole pages. */
+    synchronized void open() throws IOException {
+        size = 0;
+        if (!disk.list().contains(FILE)) {
+            return;
+        }
+        try (DiskFile file = disk.open(FILE, false)) {
+            size = file.size();
+        }
+        if (size % PAGE_BYTES != 0 || size > wholeBytes) {
+            disk.delete(FILE);
+            size = 0;
+        }
+        releaseSpace(0);
+    }
+
+    /** {@return whether the reserve has its full size} Does not block. */
+    boolean isWhole() {
+        return size == wholeBytes;
+    }
+
+    /** {@return whether any of the reserve is left} Does not block. */
+    public boolean exists() {
+        return size > 0;
+    }
+
+    /** {@return the size of the segment that a minimal reserve becomes} */
+    int minimalSegmentBytes() {
+        return Math.min(segmentBytes, MINIMAL_SEGMENT_BYTES);
+    }
+
+    /** Replaces a reserve below the minimum by a minimal one, or by as much as fits. A failure is only logged. */
+    public void ensureMinimum() {
+        int minimum = minimalSegmentBytes() + SMALL_BYTES;
+        if (size >= minimum) {
+            return;
+        }
+        synchronized (this) {
+            if (skipsLeft > 0) {
+                skipsLeft--;
+                return;
+            }
+            long bytes = wholePages(Math.min(minimum, usableBytes()));
+            try {
+                if (bytes > size) {
+                    replace(bytes, () -> false);
+                }
+            } catch (IOException e) {
+                skipsLeft = SKIPS_AFTER_FAILURE;
+                LOG.warn("{}: the reserve could not be created; the storage will retry", disk.describe(FILE), e);
+            }
+        }
+    }
+
+    /**
+     * Extends the reserve to its full size.
+     * @param cancelled checked between two writes; returns true to abort
+     */
+    synchronized void make(BooleanSupplier cancelled) throws IOException {
+        if (!isWhole()) {
+            replace(wholeBytes, cancelled);
+        }
+    }
+
+    /**
+     * Writes a new file and renames it, because a crash while extending the old file could leave non-zero bytes in it.
+     */
+    private void replace(long bytes, BooleanSupplier cancelled) throws IOException {
+        String temporary = FILE + RedundantFile.TEMPORARY;
+        if (disk.list().contains(temporary)) {
+            disk.delete(temporary);
+        }
+        boolean done = false;
+        try (DiskFile file = disk.create(temporary)) {
+            if (Writes.zeros(file, bytes, cancelled)) {
+                file.force(true);
+                done = true;
+            }
+        } finally {
+            if (!done) {
+                disk.delete(temporary);
+            }
+        }
+        if (done) {
+            disk.rename(temporary, FILE);
+            disk.syncDirectory();
+            size = bytes;
+            skipsLeft = 0;
+        }
+    }
+
+    /**
+     * Turns the reserve into a segment, and releases the space for the manifest that will list that segment.
+     * @param name the name of the segment
+     * @param bytesMin the minimum size of the segment
+     * @return the segment's file, all zeros and perhaps smaller than other segments; null if the reserve is too small
+     */
+    synchronized @Nullable DiskFile become(String name, int bytesMin) throws IOException {
+        long bytes = Math.min(segmentBytes, size - lackingBytes(manifestBytes()));
+        if (bytes < Math.max(bytesMin, Segment.BYTES_MIN)) {
+            return null;
+        }
+        LOG.warn("{}: the disk is full: the reserve becomes the next segment of the journal", disk.describe(FILE));
+        shrinkTo(bytes);
+        disk.rename(FILE, name);
+        size = 0;
+        disk.syncDirectory();
+        return disk.open(name, true);
+    }
+
+    private long manifestBytes() throws IOException {
+        if (!disk.list().contains(Manifest.FILE)) {
+            return 0;
+        }
+        try (DiskFile file = disk.open(Manifest.FILE, false)) {
+            return file.size();
+        }
+    }
+
+    /**
+     * Runs the write of a small file, with space from the reserve if the disk is full. Another program can take the
+     * released space first. Then the write is retried with twice as much, until the reserve is used up.
+     *
+     * @param write must be safe to repeat after a failure
+     */
+    @Override
+    public void withSpaceFor(int bytes, SmallWrite write) throws IOException {
+        for (long room = bytes; ; room *= 2) {
+            releaseSpace(room);
+            try {
+                write.run();
+                return;
+            } catch (IOException e) {
+                if (!exists() || lackingBytes(room) == 0) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /**
+     * Releases space for a file. It takes the lock only on a full disk, because {@link #make} holds the lock for a long
+     * time.
+     */
+    private void releaseSpace(long bytes) throws IOException {
+        if (exists() && usableBytes() < Math.max(SMALL_BYTES, bytes + PAGE_BYTES)) {
+            synchronized (this) {
+                shrinkTo(segmentBytes);
+                shrinkTo(Math.max(0, size - lackingBytes(bytes)));
+            }
+        }
+    }
+
+    /** {@return how much space is missing for a small file, which may grow by a page; in whole pages} */
+    private long lackingBytes(long fileBytes) {
+        return fileBytes == 0 ? 0 : Math.max(0, fileBytes + PAGE_BYTES - wholePages(usableBytes()));
+    }
+
+    private long usableBytes() {
+        try {
+            return disk.usableBytes();
+        } catch (IOException e) {
+            LOG.debug("{}: the free space is unknown", disk.describe(""), e); // SpaceGauge warns about that once.
+            return Long.MAX_VALUE;
+        }
+    }
+
+    private static long wholePages(long bytes) {
+        return bytes / PAGE_BYTES * PAGE_BYTES;
+    }
+
+    private void shrinkTo(long bytes) throws IOException {
+        if (size > bytes) {
+            try (DiskFile file = disk.open(FILE, true)) {
+                file.truncate(bytes);
+                size = bytes;
+                file.force(true); // The file system reuses the space only after the truncation is durable.
+            }
+        }
+    }
+}

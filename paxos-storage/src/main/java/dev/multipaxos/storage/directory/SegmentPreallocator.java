@@ -1,0 +1,396 @@
+package dev.multipaxos.storage.directory;
+
+import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.storage.disk.Disk;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.ChainedCrc;
+import dev.multipaxos.storage.format.IdentityFile;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.io.Writes;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Preallocates the next segment at its full size, so that an fsync need not update the file size. A spare segment is a
+ * recycled file that was trimmed or, if there is none, a new file filled with zeros. Spares are prepared in the
+ * background, and the storage thread takes them. This class also extends the {@link DiskReserve} to full size. If a spare
+ * or the reserve cannot be created, the disk is reported as full, long before the active segment fills up.
+ */
+public final class SegmentPreallocator {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
+
+    /** The maximum number of retries that are skipped while free space has not increased. */
+    private static final int RETRIES_SKIPPED_MAX = 16;
+
+    /**
+     * The maximum number of spares: the two segments that a trim usually frees, plus the spare that was already ready.
+     */
+    private static final int READY_MAX = 3;
+
+    private final Disk disk;
+    private final IdentityFile identityFile;
+    private final Executor background;
+    private final LongSupplier random;
+    private final int bytes;
+    private final DiskReserve diskReserve;
+    private final SpaceGauge gauge;
+    private final BackgroundDeleter backgroundDeleter;
+
+    // The following fields are guarded by this.
+    private boolean asked; // Whether a preallocation was scheduled and has not started yet.
+    private boolean making;
+    private boolean failed; // Whether the last attempt failed. This avoids filling the disk repeatedly.
+    private long usableAtLastAttempt; // The free space at the last attempt.
+    private int retriesSkipped; // The number of retries skipped since the last attempt.
+    private final Deque<Spare> ready = new ArrayDeque<>();
+    private volatile boolean closing;
+
+    public SegmentPreallocator(
+            StorageDirectory directory,
+            Executor background,
+            LongSupplier random,
+            int segmentBytes,
+            SpaceGauge gauge,
+            BackgroundDeleter backgroundDeleter)
+            throws IOException {
+        this.disk = directory.disk();
+        this.identityFile = directory.owner();
+        this.background = background;
+        this.random = random;
+        this.bytes = segmentBytes;
+        this.diskReserve = directory.diskReserve();
+        this.gauge = gauge;
+        this.backgroundDeleter = backgroundDeleter;
+    }
+
+    /**
+     * A file that may become a segment.
+     * @param segment the id that the segment will have
+     * @param bytes the file's size, which is durable
+     * @param usedBefore whether the file is a recycled segment; otherwise it is durably filled with zeros
+     * @param file the open file
+     */
+    public record Spare(long segment, int bytes, boolean usedBefore, DiskFile file) {
+        public String name() {
+            return Segment.name(segment);
+        }
+    }
+
+    /** Schedules the creation of the next segment and of the reserve, unless they already exist. */
+    public void prepare() {
+        synchronized (this) {
+            if (asked || making || failed || closing || isPrepared()) {
+                return;
+            }
+            asked = true;
+        }
+        long segment = StorageDirectory.nonZero(random);
+        background.execute(() -> make(segment));
+    }
+
+    /**
+     * {@return whether the reserve must be extended, because the tail of a journal of this length may be too large for
+     * recovery to copy into a minimal reserve}
+     */
+    public boolean needsWholeReserve(long journalBytes) {
+        return journalBytes > DiskReserve.MINIMAL_SEGMENT_BYTES / 2 && !diskReserve.isWhole();
+    }
+
+    /** {@return the size of the segments that are ready or would fit on the disk, without the reserve} */
+    public synchronized long availableBytes() {
+        long usable = Math.min(gauge.space().usableBytes(), Long.MAX_VALUE / 2);
+        return (ready.size() + Math.max(0, usable - DiskReserve.SMALL_BYTES) / bytes) * bytes;
+    }
+
+    private synchronized boolean isPrepared() {
+        return !ready.isEmpty() && diskReserve.isWhole();
+    }
+
+    /**
+     * Retries a failed preallocation if free space has increased. It also retries periodically if it has not, because
+     * the file system's reported free space does not reflect every limit. Called about once a second.
+     */
+    public void retry() {
+        deleteSurplus();
+        synchronized (this) {
+            if (!failed) {
+                return;
+            }
+            boolean more = gauge.space().usableBytes() - usableAtLastAttempt >= bytes;
+            if (!isPrepared() && !more && ++retriesSkipped < RETRIES_SKIPPED_MAX) {
+                return;
+            }
+            failed = false;
+        }
+        prepare();
+        if (isPrepared()) {
+            made(true); // A trimmed segment was recycled in the meantime.
+        }
+    }
+
+    private void make(long segment) {
+        boolean wanted;
+        synchronized (this) {
+            if (!asked) {
+                return; // The storage thread has already needed a segment, and cancelled the request.
+            }
+            asked = false;
+            wanted = ready.isEmpty();
+            making = wanted;
+        }
+        if (!wanted || makeSpare(segment)) {
+            makeReserve();
+        }
+    }
+
+    private boolean makeSpare(long segment) {
+        Spare spare = null;
+        try {
+            if (hasSpaceFor(bytes)) {
+                spare = create(segment, bytes);
+            }
+        } catch (IOException e) {
+            // The storage thread retries when it needs the segment, and fails permanently if it must.
+            LOG.warn("{}: the next segment could not be preallocated", disk.describe(Segment.name(segment)), e);
+        } finally {
+            boolean another;
+            synchronized (this) {
+                another = !ready.isEmpty();
+            }
+            made(spare != null || another || closing);
+            keep(spare);
+            synchronized (this) {
+                making = false;
+                notifyAll();
+            }
+        }
+        return spare != null;
+    }
+
+    private void keep(@Nullable Spare spare) {
+        if (spare == null) {
+            return;
+        }
+        synchronized (this) {
+            if (!closing) {
+                ready.add(spare);
+                notifyAll();
+                return;
+            }
+        }
+        discard(spare);
+    }
+
+    private void makeReserve() {
+        boolean done = diskReserve.isWhole();
+        try {
+            if (!done && hasSpaceFor(bytes + DiskReserve.SMALL_BYTES)) { // The small files need space in the meantime.
+                diskReserve.make(() -> closing);
+                done = true;
+            }
+        } catch (IOException e) {
+            LOG.warn("{}: the reserve could not be created", disk.describe(DiskReserve.FILE), e);
+        } finally {
+            made(done);
+        }
+    }
+
+    /**
+     * Records the result of an attempt. The gauge is updated first, so that a thread that finds no spare also sees that
+     * the disk is full.
+     */
+    private void made(boolean done) {
+        gauge.segmentMade(done);
+        synchronized (this) {
+            failed = !done;
+            usableAtLastAttempt = gauge.space().usableBytes();
+            retriesSkipped = 0;
+        }
+    }
+
+    /**
+     * Returns a file of at least the given size: a spare that is ready or being prepared, or else a newly created file.
+     */
+    public Spare take(int bytesMin) throws IOException {
+        Spare spare;
+        synchronized (this) {
+            asked = false;
+            while (making && ready.isEmpty()) {
+                try {
+                    wait();
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    throw new InterruptedIOException("the storage thread was interrupted, which is not allowed");
+                }
+            }
+            spare = ready.peek();
+            if (spare != null && spare.bytes() >= bytesMin) {
+                return ready.remove();
+            }
+        }
+        spare = createOrReserve(StorageDirectory.nonZero(random), bytesMin);
+        if (spare == null) {
+            throw new IOException("the storage is being closed");
+        }
+        return spare;
+    }
+
+    private @Nullable Spare createOrReserve(long segment, int bytesMin) throws IOException {
+        int size = Math.max(bytes, bytesMin);
+        IOException full = null;
+        if (hasSpaceFor(size)) {
+            try {
+                Spare created = create(segment, size);
+                made(true);
+                return created;
+            } catch (IOException e) {
+                full = e;
+            }
+        }
+        made(false);
+        DiskFile reserved = diskReserve.become(Segment.name(segment), bytesMin);
+        if (reserved != null) {
+            return new Spare(segment, Math.toIntExact(reserved.size()), false, reserved);
+        } else if (full != null) {
+            throw full;
+        }
+        return create(segment, size); // This uses the last free bytes, or fails with the cause.
+    }
+
+    /** Returns whether a file of this size leaves space for the small files, according to the file system. */
+    private boolean hasSpaceFor(int size) {
+        gauge.measure();
+        return gauge.space().usableBytes() - DiskReserve.SMALL_BYTES >= size;
+    }
+
+    /** {@return the file, or null if the storage is being closed} */
+    private @Nullable Spare create(long segment, int size) throws IOException {
+        String name = Segment.name(segment);
+        DiskFile file = disk.create(name);
+        boolean done = false;
+        try {
+            if (Writes.zeros(file, size, () -> closing)) {
+                file.force(true);
+                disk.syncDirectory();
+                done = true;
+            }
+        } finally {
+            if (!done) {
+                discard(name, file);
+            }
+        }
+        return done ? new Spare(segment, size, false, file) : null;
+    }
+
+    /**
+     * Recycles the file of a trimmed segment, unless there are enough spares or disk space is low. Its old content
+     * cannot be mistaken for records of another segment ({@link ChainedCrc}). All fsyncs of the file must have succeeded, in
+     * this process: after a failed fsync, new writes to the same offsets may not reach the disk.
+     * @param trimmed the file's name, which the durable manifest no longer lists
+     * @return false if the file still exists under that name and must be deleted
+     */
+    public boolean recycle(String trimmed) {
+        long segment = StorageDirectory.nonZero(random);
+        String finished = Segment.name(segment);
+        String name = trimmed;
+        DiskFile file = null;
+        try {
+            if (!wantsMore() || size(trimmed) != bytes) {
+                return false;
+            }
+            disk.rename(trimmed, TailCopy.unfinished(finished));
+            name = TailCopy.unfinished(finished);
+            disk.syncDirectory(); // Sync before writing: the file must not reappear modified under its old name.
+            file = disk.open(name, true);
+            Writes.all(file, SegmentHeader.waiting(identityFile, segment, bytes).encode(), 0);
+            file.force(false);
+            disk.rename(name, finished);
+            name = finished;
+            disk.syncDirectory();
+            keep(new Spare(segment, bytes, true, file));
+            return true;
+        } catch (IOException e) {
+            LOG.warn("{}: this trimmed segment could not be recycled, and is deleted", disk.describe(trimmed), e);
+            if (file != null) {
+                close(file);
+            }
+            if (name.equals(trimmed)) {
+                return false;
+            }
+            StorageDirectory.deleteIfPossible(disk, name);
+            return true;
+        }
+    }
+
+    private synchronized boolean wantsMore() {
+        int made = ready.size() + (making ? 1 : 0);
+        return !closing && made < READY_MAX && isPlenty();
+    }
+
+    private boolean isPlenty() {
+        return gauge.space().level() == DiskSpace.Level.PLENTY;
+    }
+
+    /** Deletes all spares but one if disk space is low. */
+    private void deleteSurplus() {
+        List<Spare> surplus = new ArrayList<>();
+        synchronized (this) {
+            while (ready.size() > 1 && !isPlenty()) {
+                surplus.add(ready.removeLast());
+            }
+        }
+        if (!surplus.isEmpty()) {
+            surplus.forEach(spare -> close(spare.file()));
+            backgroundDeleter.remove(surplus.stream().map(Spare::name).toList(), name -> false);
+        }
+    }
+
+    private long size(String name) throws IOException {
+        try (DiskFile file = disk.open(name, false)) {
+            return file.size();
+        }
+    }
+
+    /** Stops preallocating, and deletes the spares. Called by {@link FileStorage#close}. */
+    public void close() {
+        List<Spare> unused;
+        synchronized (this) {
+            closing = true;
+            unused = List.copyOf(ready);
+            ready.clear();
+        }
+        unused.forEach(this::discard);
+    }
+
+    private void discard(Spare spare) {
+        discard(spare.name(), spare.file());
+    }
+
+    private void close(DiskFile file) {
+        try {
+            file.close();
+        } catch (IOException e) {
+            LOG.debug("{}: a file could not be closed", disk.describe(""), e);
+        }
+    }
+
+    private void discard(String name, DiskFile file) {
+        try {
+            file.close();
+            disk.delete(name);
+        } catch (IOException e) {
+            LOG.warn("{}: an unused segment could not be removed; the next start removes it", disk.describe(name), e);
+        }
+    }
+}

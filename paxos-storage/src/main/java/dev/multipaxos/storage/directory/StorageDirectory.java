@@ -1,0 +1,429 @@
+package dev.multipaxos.storage.directory;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.spi.StorageException.Code;
+import dev.multipaxos.storage.crypto.Keyring;
+import dev.multipaxos.storage.crypto.SegmentKeys;
+import dev.multipaxos.storage.disk.Disk;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.ChainedCrc;
+import dev.multipaxos.storage.format.IdentityFile;
+import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.format.SegmentScan;
+import dev.multipaxos.storage.format.SnapshotName;
+import dev.multipaxos.storage.io.ReadBuffer;
+import dev.multipaxos.storage.io.RedundantFile;
+import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.storage.io.Writes;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the metadata files of a directory: the identity, which names its owner, and the manifest, which lists its
+ * segments.
+ *
+ * <p><b>Formatting</b> writes the first segment, then the manifest, then the identity. Each is durable before the next
+ * is written. As long as the identity does not exist, the node has made no promise, so formatting can start again. A
+ * directory that has no identity but shows signs of use is not new: it has lost its identity.
+ *
+ * <p><b>Opening</b> validates the directory before it modifies any file.
+ */
+public final class StorageDirectory {
+    /** The error text for a segment for which {@link #isOmitted} is true. */
+    public static final String OMITTED = "it holds records but " + Manifest.FILE + " does not list it, so "
+            + Manifest.FILE + " is an old copy or this file is from another directory";
+
+    private static final Logger LOG = LoggerFactory.getLogger(StorageDirectory.class);
+
+    private final Disk disk;
+    private final LongSupplier random;
+    private final int segmentBytes;
+    private final DiskReserve diskReserve;
+    private final Keyring keyring;
+    private @Nullable IdentityFile identityFile;
+    private volatile @Nullable Manifest manifest; // Replaced by the storage thread.
+
+    public StorageDirectory(Disk disk, LongSupplier random, int segmentBytes, Keyring keyring) {
+        this.disk = disk;
+        this.random = random;
+        this.segmentBytes = segmentBytes;
+        this.diskReserve = new DiskReserve(disk, segmentBytes);
+        this.keyring = keyring;
+    }
+
+    public Disk disk() {
+        return disk;
+    }
+
+    public DiskReserve diskReserve() {
+        return diskReserve;
+    }
+
+    public Keyring keyring() {
+        return keyring;
+    }
+
+    public IdentityFile owner() {
+        return opened(identityFile);
+    }
+
+    public Manifest manifest() {
+        return opened(manifest);
+    }
+
+    private static <T> T opened(@Nullable T value) {
+        if (value == null) {
+            throw new IllegalStateException("the directory was not opened");
+        }
+        return value;
+    }
+
+    /** {@return the id for a new segment} */
+    long newSegment() {
+        return nonZero(random);
+    }
+
+    /** {@return the size of a new segment, unless its content needs more} */
+    int segmentBytes() {
+        return segmentBytes;
+    }
+
+    /** Opens the locked directory, and returns true if this call formatted it. */
+    public boolean open(int node, Bytes foundingRecord) throws IOException {
+        keyring.choose();
+        boolean formatted = !disk.list().contains(IdentityFile.FILE);
+        if (formatted) {
+            checkUnused(disk.list());
+            format(node, foundingRecord);
+        }
+        List<String> names = disk.list();
+        RedundantFile.Content identity = identityFile(disk, IdentityFile.FORMAT).read();
+        IdentityFile found = IdentityFile.decode(identity);
+        checkOwner(found, node, foundingRecord);
+        if (!names.contains(Manifest.FILE)) {
+            throw StorageErrors.missing(disk.describe(Manifest.FILE), "it lists the segments of the journal");
+        }
+        Manifest listed = readManifest();
+        if (listed.storageId() != found.storageId()) {
+            throw StorageErrors.damaged(
+                    disk.describe(Manifest.FILE), "it belongs to a different storage than " + IdentityFile.FILE);
+        }
+        boolean trimUnfinished = checkSegments(names, listed, found);
+        List<String> journal = listed.names().stream()
+                .map(name -> names.contains(name) ? name : TailCopy.unfinished(name))
+                .toList();
+        new KeyCheck(disk, keyring).run(journal, names, found.cluster());
+        if (trimUnfinished || !names.containsAll(listed.names())) {
+            // The previous process may have stopped before its last manifest was durable. If a power loss restored the
+            // older manifest, that would not match the segments that are deleted or renamed below.
+            disk.syncDirectory();
+        }
+        finishCopies(names, listed);
+        long boots = Math.max(listed.bootCount(), new BootCountScanner(disk, found).last(listed.segments()));
+        identityFile = found;
+
+        removeOrphans(disk.list(), listed);
+        diskReserve.open();
+        if (!identity.whole()) {
+            LOG.warn("{}: one of its two copies was damaged; replaced by the other", disk.describe(IdentityFile.FILE));
+            write(found);
+        }
+        replaceManifest(listed.booted(boots + 1));
+        return formatted;
+    }
+
+    /** {@return the identity of a directory, without opening the storage; null if the directory is not formatted} */
+    public static @Nullable IdentityFile owner(Disk disk) throws IOException {
+        if (!disk.list().contains(IdentityFile.FILE)) {
+            return null;
+        }
+        RedundantFile.Content identity = identityFile(disk, IdentityFile.FORMAT).read();
+        return IdentityFile.decode(identity);
+    }
+
+    /** Durably replaces the founding record. */
+    public void foundAnew(Bytes foundingRecord) throws IOException {
+        IdentityFile before = owner();
+        IdentityFile next = new IdentityFile(
+                before.node(), before.storageId(), before.formattedWith(), foundingRecord, before.required());
+        write(next);
+        identityFile = next;
+        LOG.info(
+                "{}: bootstrapped again, as cluster {}",
+                path(),
+                Long.toHexString(IdentityFile.cluster(foundingRecord)));
+    }
+
+    /** Durably records the requirements that a process must meet to open the directory. */
+    public void require(Bytes few) throws IOException {
+        IdentityFile before = owner();
+        IdentityFile next = new IdentityFile(
+                before.node(), before.storageId(), before.formattedWith(), before.replacedFounding(), few);
+        write(next);
+        identityFile = next;
+    }
+
+    private void write(IdentityFile next) throws IOException {
+        identityFile(disk, next.format()).write(next.encode(), diskReserve);
+    }
+
+    /** Durably replaces the manifest, even on a full disk. */
+    public void replaceManifest(Manifest next) throws IOException {
+        manifestFile().write(next.encode(), diskReserve);
+        manifest = next;
+    }
+
+    /** Checks that a directory without an identity holds only the remains of an interrupted formatting. */
+    private void checkUnused(List<String> names) throws IOException {
+        String path = disk.describe(IdentityFile.FILE);
+        for (String name : names) {
+            if (Segment.isName(name) && hasRecords(disk, name)) {
+                throw StorageErrors.missing(
+                        path, "it identifies the directory's owner, and " + name + " holds records");
+            }
+            if (SnapshotName.parse(name) != null) {
+                throw StorageErrors.missing(
+                        path, "it identifies the directory's owner, and " + name + " is a snapshot");
+            }
+        }
+        if (names.contains(Manifest.FILE) && readManifest().bootCount() > 0) {
+            throw StorageErrors.missing(
+                    path,
+                    "it identifies the directory's owner, and the manifest shows that the directory was in" + " use");
+        }
+    }
+
+    private void format(int node, Bytes foundingRecord) throws IOException {
+        for (String name : disk.list()) {
+            if (isOurs(name)) {
+                disk.delete(name);
+            }
+        }
+        disk.syncDirectory();
+        IdentityFile fresh = new IdentityFile(node, nonZero(random), foundingRecord);
+        long segment = nonZero(random);
+        SegmentHeader header = new SegmentHeader(
+                node,
+                fresh.cluster(),
+                fresh.storageId(),
+                segment,
+                segmentBytes,
+                0,
+                0,
+                0,
+                0,
+                1,
+                false,
+                SegmentKeys.of(keyring.beginSegment()));
+        try (DiskFile file = disk.create(Segment.name(segment))) {
+            Writes.zeros(file, 0, segmentBytes);
+            Writes.all(file, header.encode(), 0);
+            file.force(true);
+        }
+        disk.syncDirectory();
+        manifestFile().write(Manifest.first(fresh.storageId(), segment).encode());
+        write(fresh);
+        LOG.info("{}: formatted for node {}, storage id {}", path(), node, Long.toHexString(fresh.storageId()));
+    }
+
+    private void checkOwner(IdentityFile found, int node, Bytes foundingRecord) throws StorageException {
+        if (found.node() != node) {
+            throw new StorageException(
+                    Code.FOREIGN,
+                    path() + " belongs to node " + found.node() + ", not to node " + node
+                            + ". Give each node its own directory.",
+                    null);
+        }
+        if (!found.foundingRecord().equals(foundingRecord)) {
+            throw new StorageException(
+                    Code.FOREIGN,
+                    path() + " was bootstrapped as cluster "
+                            + Long.toHexString(IdentityFile.cluster(found.foundingRecord()))
+                            + ", but this node was started with different members, quorums or limits, which define"
+                            + " cluster " + Long.toHexString(IdentityFile.cluster(foundingRecord))
+                            + ". Start it with the configuration that the cluster was bootstrapped with.",
+                    null);
+        }
+    }
+
+    /** {@return whether the directory may still hold a segment that the manifest has trimmed} */
+    private boolean checkSegments(List<String> names, Manifest listed, IdentityFile found) throws IOException {
+        Set<String> there = new HashSet<>(names);
+        Set<String> expected = listed.names();
+        for (String name : expected) {
+            if (!there.contains(name) && !there.contains(TailCopy.unfinished(name))) {
+                throw StorageErrors.missing(disk.describe(name), "it is a part of the journal");
+            }
+        }
+        List<SegmentHeader> unlisted = new ArrayList<>();
+        for (String name : names) {
+            if (!expected.contains(name) && isOmitted(disk, name, there, listed, found, unlisted::add)) {
+                throw StorageErrors.damaged(disk.describe(name), OMITTED);
+            }
+        }
+        return unlisted.stream()
+                .anyMatch(header ->
+                        header.logicalStart() <= listed.start() && there.contains(Segment.name(header.segment())));
+    }
+
+    /** {@return whether a file that the manifest does not list is a segment that it should list} */
+    public static boolean isOmitted(Disk disk, String name, Set<String> names, Manifest listed, IdentityFile found)
+            throws IOException {
+        return isOmitted(disk, name, names, listed, found, header -> {});
+    }
+
+    private static boolean isOmitted(
+            Disk disk,
+            String name,
+            Set<String> names,
+            Manifest listed,
+            IdentityFile found,
+            Consumer<SegmentHeader> headers)
+            throws IOException {
+        return Segment.isName(name) && hasRecords(disk, name, headers) && !isTrimmed(disk, name, names, listed, found);
+    }
+
+    /** Gives copied segments their final names. A copy that the manifest already lists is complete. */
+    private void finishCopies(List<String> names, Manifest listed) throws IOException {
+        for (String name : listed.names()) {
+            if (!names.contains(name)) {
+                disk.rename(TailCopy.unfinished(name), name);
+                disk.syncDirectory();
+            }
+        }
+    }
+
+    /** Returns whether a file is a trimmed segment: it belongs to this storage and precedes all listed segments. */
+    private static boolean isTrimmed(Disk disk, String name, Set<String> names, Manifest listed, IdentityFile found)
+            throws IOException {
+        SegmentHeader header = header(disk, name);
+        return header != null
+                && header.belongsTo(found, header.segment())
+                && Segment.name(header.segment()).equals(name)
+                && (header.logicalStart() < listed.start() || isEmptyBefore(disk, header, listed, names));
+    }
+
+    /**
+     * Returns whether a segment is an empty predecessor of the first listed segment. A segment that was sealed without
+     * any valid record starts at the same position as its successor.
+     */
+    private static boolean isEmptyBefore(Disk disk, SegmentHeader header, Manifest listed, Set<String> names)
+            throws IOException {
+        String name = Segment.name(listed.segments().get(0));
+        SegmentHeader first = header(disk, names.contains(name) ? name : TailCopy.unfinished(name));
+        return first != null
+                && first.logicalStart() == header.logicalStart()
+                && first.previousSegment() == header.segment()
+                && first.previousEnd() == SegmentHeader.BYTES;
+    }
+
+    private static @Nullable SegmentHeader header(Disk disk, String name) throws IOException {
+        try (DiskFile file = disk.open(name, false)) {
+            return SegmentHeader.read(file, disk.describe(name));
+        }
+    }
+
+    /** Deletes the files that a crash left behind: unfinished files, unused segments and trimmed segments. */
+    private void removeOrphans(List<String> names, Manifest listed) throws IOException {
+        Set<String> expected = listed.names();
+        for (String name : names) {
+            boolean unlisted = Segment.isName(name) && !expected.contains(name);
+            boolean unfinished = name.endsWith(RedundantFile.TEMPORARY) && isOurs(name);
+            if (unlisted || unfinished) {
+                deleteIfPossible(disk, name);
+            }
+        }
+    }
+
+    /**
+     * Deletes an obsolete file. If that fails, the next start tries again.
+     * @return whether the file no longer exists
+     */
+    static boolean deleteIfPossible(Disk disk, String name) {
+        try {
+            disk.delete(name);
+            return true;
+        } catch (IOException e) {
+            LOG.warn(
+                    "{}: cannot be deleted, though it is not needed; the next start tries again",
+                    disk.describe(name),
+                    e);
+            return e instanceof NoSuchFileException;
+        }
+    }
+
+    private static boolean hasRecords(Disk disk, String name) throws IOException {
+        return hasRecords(disk, name, header -> {});
+    }
+
+    /** Also passes the segment's header to {@code headers}, if it has one. */
+    private static boolean hasRecords(Disk disk, String name, Consumer<SegmentHeader> headers) throws IOException {
+        try (DiskFile file = disk.open(name, false)) {
+            long size = file.size();
+            SegmentHeader header = SegmentHeader.read(file, disk.describe(name));
+            if (header != null) {
+                headers.accept(header);
+            }
+            if (header != null && header.usedBefore()) { // Ignore the stale records of a recycled file.
+                ChainedCrc chainedCrc = new ChainedCrc(header.cluster(), header.storageId());
+                SegmentScan scan = new SegmentScan(disk, new Segment(header), file, chainedCrc);
+                boolean found = scan.nextBatchHeader(SegmentHeader.BYTES, size) >= 0;
+                scan.mustHaveRead(SegmentHeader.BYTES);
+                return found;
+            }
+            ReadBuffer readBuffer = new ReadBuffer(file);
+            for (long at = SegmentHeader.BYTES; at + 8 <= size; at += 8) {
+                if (!readBuffer.holds(at, 8) || readBuffer.buffer().getLong(readBuffer.index(at)) != 0) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    private static boolean isOurs(String name) {
+        return Segment.isName(TailCopy.finished(name))
+                || name.equals(Manifest.FILE)
+                || name.equals(Manifest.FILE + RedundantFile.TEMPORARY)
+                || name.equals(DiskReserve.FILE)
+                || name.equals(DiskReserve.FILE + RedundantFile.TEMPORARY)
+                || name.equals(IdentityFile.FILE + RedundantFile.TEMPORARY);
+    }
+
+    private static RedundantFile identityFile(Disk disk, int format) {
+        return new RedundantFile(disk, IdentityFile.FILE, IdentityFile.MAGIC, format);
+    }
+
+    private RedundantFile manifestFile() {
+        return new RedundantFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT);
+    }
+
+    private Manifest readManifest() throws IOException {
+        RedundantFile.Content content = manifestFile().read();
+        return Manifest.decode(content);
+    }
+
+    private String path() {
+        return disk.describe("");
+    }
+
+    public static long nonZero(LongSupplier random) {
+        long value;
+        do {
+            value = random.getAsLong();
+        } while (value == 0);
+        return value;
+    }
+}

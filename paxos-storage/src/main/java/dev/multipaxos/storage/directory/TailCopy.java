@@ -1,0 +1,166 @@
+package dev.multipaxos.storage.directory;
+
+import dev.multipaxos.storage.crypto.SegmentKeys;
+import dev.multipaxos.storage.disk.Disk;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.ChainedCrc;
+import dev.multipaxos.storage.format.RecordLayout;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.format.SegmentScan;
+import dev.multipaxos.storage.io.RedundantFile;
+import dev.multipaxos.storage.io.Writes;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * Moves the tail of the journal, which no sync mark covers, to a new segment. After a failed fsync, the operating
+ * system may treat pages as written although they are not. Neither another fsync nor rewriting the same bytes in place
+ * repairs that (docs/internals/storage.md, "Recovery at startup"). Only writing to a new file is reliable.
+ *
+ * <p>The old segment ends where its sync marks end, and the data after that is never read again. The new segment
+ * continues from there, with the same journal positions, batch numbers and marks. Only the CRCs differ, because they
+ * depend on the location. No location in the journal is therefore ever written twice. Encrypted records are copied
+ * unchanged and keep their key ({@link SegmentKeys}).
+ *
+ * <p>The new file has a temporary name until the manifest lists it. Otherwise a crash could leave a segment that holds
+ * records but is not listed, which would indicate a stale manifest.
+ */
+public final class TailCopy {
+    private static final int BUFFER_BYTES = 256 * 1024;
+
+    private final StorageDirectory directory;
+    private final Disk disk;
+    private final ChainedCrc chainedCrc;
+    private final ByteBuffer buffer = Writes.zeros(BUFFER_BYTES);
+    private long written; // The file offset at which the buffer will be written.
+
+    public TailCopy(StorageDirectory directory, ChainedCrc chainedCrc) {
+        this.directory = directory;
+        this.disk = directory.disk();
+        this.chainedCrc = chainedCrc;
+    }
+
+    /** {@return the temporary name of a segment while it is being copied} */
+    public static String unfinished(String name) {
+        return name + RedundantFile.TEMPORARY;
+    }
+
+    /** {@return the final name of a segment, given its temporary or final name} */
+    public static String finished(String name) {
+        return name.endsWith(RedundantFile.TEMPORARY)
+                ? name.substring(0, name.length() - RedundantFile.TEMPORARY.length())
+                : name;
+    }
+
+    /**
+     * Copies complete batches from the end of the last segment.
+     * @param scan a cursor over that segment
+     * @param old that segment
+     * @param from the offset up to which its sync marks reach
+     * @param to the end offset of its last complete batch, which may equal {@code from}
+     * @param crc the CRC of the last record that stays in the old segment
+     * @param firstBatch the number of the first batch to copy
+     * @return the new last segment
+     */
+    public Segment copy(SegmentScan scan, Segment old, long from, long to, int crc, long firstBatch)
+            throws IOException {
+        long id = directory.newSegment();
+        String name = unfinished(Segment.name(id));
+        int needed = SegmentHeader.roundUp(SegmentHeader.BYTES + to - from);
+        boolean full = disk.usableBytes() - DiskReserve.SMALL_BYTES < Math.max(directory.segmentBytes(), needed);
+        DiskReserve diskReserve = directory.diskReserve();
+        DiskFile reserved = full ? diskReserve.become(name, needed) : null; // cutOff frees nearly as much space again.
+        Segment copy;
+        try (DiskFile file = reserved == null ? disk.create(name) : reserved) {
+            int bytes = reserved != null
+                    ? Math.toIntExact(reserved.size())
+                    : Math.max(needed, full ? diskReserve.minimalSegmentBytes() : directory.segmentBytes());
+            SegmentHeader header = new SegmentHeader(
+                    old.header.node(),
+                    old.header.cluster(),
+                    old.header.storageId(),
+                    id,
+                    bytes,
+                    old.position(from),
+                    old.header.segment(),
+                    (int) from,
+                    crc,
+                    firstBatch,
+                    false,
+                    SegmentKeys.afterCopyOf(
+                            old.header.keys(),
+                            from,
+                            to,
+                            SegmentHeader.BYTES,
+                            directory.keyring().beginSegment()));
+            copy = new Segment(header);
+            Writes.all(file, header.encode(), 0);
+            copyRecords(scan, from, to, crc, copy, file);
+            if (reserved == null) {
+                Writes.zeros(file, written, bytes);
+            }
+            file.force(true);
+        }
+        disk.syncDirectory();
+        directory.replaceManifest(directory.manifest().with(id, old.position(to)));
+        disk.rename(name, copy.name);
+        disk.syncDirectory();
+        return copy;
+    }
+
+    private void copyRecords(SegmentScan scan, long from, long to, int crcBefore, Segment copy, DiskFile file)
+            throws IOException {
+        written = SegmentHeader.BYTES;
+        long place = SegmentHeader.BYTES;
+        int crcThere = crcBefore;
+        int crcHere = crcBefore;
+        for (long at = from; at < to; at = scan.next()) {
+            if (!scan.moveTo(at, to, crcThere)) {
+                throw new IOException(scan.path() + ": offset " + at + ": the record changed between two reads");
+            }
+            crcThere = scan.crc();
+            ByteBuffer record = scan.record();
+            int length = record.capacity();
+            if (scan.isBatchHeader()) {
+                record.putInt(RecordLayout.PREVIOUS_CRC, crcHere);
+                crcHere = 0;
+            }
+            crcHere = chainedCrc.crc(copy.header.segment(), place, crcHere, record, 0, length);
+            record.clear().putInt(length - RecordLayout.CRC_BYTES, crcHere);
+            write(record, file);
+            place += length;
+        }
+        flush(file);
+    }
+
+    private void write(ByteBuffer record, DiskFile file) throws IOException {
+        while (record.hasRemaining()) {
+            int count = Math.min(record.remaining(), buffer.remaining());
+            buffer.put(record.slice(record.position(), count));
+            record.position(record.position() + count);
+            if (!buffer.hasRemaining()) {
+                flush(file);
+            }
+        }
+    }
+
+    private void flush(DiskFile file) throws IOException {
+        buffer.flip();
+        int bytes = buffer.remaining();
+        Writes.all(file, buffer, written);
+        written += bytes;
+        buffer.clear();
+    }
+
+    /**
+     * Frees the space after the end of a segment that was sealed early. It truncates at a page boundary, so that no
+     * page that holds records is written again.
+     */
+    public void cutOff(Segment left, long end) throws IOException {
+        try (DiskFile file = disk.open(left.name, true)) {
+            file.truncate(SegmentHeader.roundUp(end));
+            file.force(true);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.multipaxos.storage.format;
+
+import java.util.Arrays;
+
+/**
+ * The part of {@link SlotIndex} for one group. It holds the slot range in each block, and the records that must be
+ * obsolete before each segment can be deleted. Block and segment numbers only increase. Guarded by the index.
+ */
+final class GroupIndex {
+
+    // One entry per block that holds slots of the group, in order.
+    int count;
+    int[] block = new int[4];
+    int[] bytes = new int[4];
+    long[] slotFrom = new long[4];
+    long[] slotTo = new long[4];
+
+    // One entry per segment that holds records of the group, in order.
+    private int segments;
+    private int[] segment = new int[4];
+    private long[] highestSlot = new long[4]; // 0 if the segment holds no slot of the group.
+    private long[] slotlessEnd = new long[4]; // The journal position after the last record without slots, or 0.
+
+    private int firstUncopied; // The content of earlier segments has been copied to later ones.
+
+    void copiedBefore(int inSegment) {
+        firstUncopied = Math.max(firstUncopied, inSegment);
+    }
+
+    /** Adds a record that covers slots. */
+    void add(int inBlock, int length, long from, long to) {
+        if (count == 0 || block[count - 1] != inBlock) {
+            if (count == block.length) {
+                block = Arrays.copyOf(block, 2 * count);
+                bytes = Arrays.copyOf(bytes, 2 * count);
+                slotFrom = Arrays.copyOf(slotFrom, 2 * count);
+                slotTo = Arrays.copyOf(slotTo, 2 * count);
+            }
+            block[count] = inBlock;
+            bytes[count] = 0;
+            slotFrom[count] = from;
+            slotTo[count] = to;
+            count++;
+        }
+        bytes[count - 1] += length;
+        slotFrom[count - 1] = Math.min(slotFrom[count - 1], from);
+        slotTo[count - 1] = Math.max(slotTo[count - 1], to);
+    }
+
+    /**
+     * Records that a segment holds a record of the group, or may hold a corrupt one.
+     *
+     * @param inSegment the number of the segment
+     * @param to the last slot that the record covers; 0 if it covers none
+     * @param end the journal position of the record's end
+     */
+    void hold(int inSegment, long to, long end) {
+        if (segments == 0 || segment[segments - 1] != inSegment) {
+            if (segments == segment.length) {
+                segment = Arrays.copyOf(segment, 2 * segments);
+                highestSlot = Arrays.copyOf(highestSlot, 2 * segments);
+                slotlessEnd = Arrays.copyOf(slotlessEnd, 2 * segments);
+            }
+            segment[segments] = inSegment;
+            highestSlot[segments] = 0;
+            slotlessEnd[segments] = 0;
+            segments++;
+        }
+        if (to == 0) {
+            slotlessEnd[segments - 1] = end;
+        } else {
+            highestSlot[segments - 1] = Math.max(highestSlot[segments - 1], to);
+        }
+    }
+
+    /** {@return the number of the first segment with a record that is still needed, or {@code none}} */
+    int firstNeeded(TrimPoint point, int none) {
+        for (int i = lowerBound(segment, segments, firstUncopied); i < segments; i++) {
+            if (highestSlot[i] > point.upTo() || slotlessEnd[i] > point.restatedFrom()) {
+                return segment[i];
+            }
+        }
+        return none;
+    }
+
+    /**
+     * Drops the entries before a block that starts a segment.
+     *
+     * @return whether any entries remain
+     */
+    boolean dropBefore(int firstBlock, int firstSegment) {
+        int gone = lowerBound(block, count, firstBlock);
+        count -= gone;
+        System.arraycopy(block, gone, block, 0, count);
+        System.arraycopy(bytes, gone, bytes, 0, count);
+        System.arraycopy(slotFrom, gone, slotFrom, 0, count);
+        System.arraycopy(slotTo, gone, slotTo, 0, count);
+        gone = lowerBound(segment, segments, firstSegment);
+        segments -= gone;
+        System.arraycopy(segment, gone, segment, 0, segments);
+        System.arraycopy(highestSlot, gone, highestSlot, 0, segments);
+        System.arraycopy(slotlessEnd, gone, slotlessEnd, 0, segments);
+        return segments > 0;
+    }
+
+    private static int lowerBound(int[] sorted, int length, int wanted) {
+        int found = Arrays.binarySearch(sorted, 0, length, wanted);
+        return found < 0 ? -found - 1 : found;
+    }
+}

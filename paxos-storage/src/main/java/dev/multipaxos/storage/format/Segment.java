@@ -1,0 +1,52 @@
+package dev.multipaxos.storage.format;
+
+import java.util.HexFormat;
+import java.util.regex.Pattern;
+
+/** One file of the journal. */
+public final class Segment {
+
+    /** The minimum size of a segment file. */
+    public static final int BYTES_MIN = 16 * 1024;
+
+    private static final String PREFIX = "journal-";
+    private static final String SUFFIX = ".log";
+    private static final Pattern NAME = Pattern.compile(PREFIX + "[0-9a-f]{16}" + Pattern.quote(SUFFIX));
+
+    public final SegmentHeader header;
+    public final String name;
+
+    /**
+     * Whether this process wrote all records in the segment. In another process an fsync may have failed, leaving pages
+     * in the cache that are marked clean but are not on disk.
+     */
+    public final boolean begunHere;
+
+    public Segment(SegmentHeader header) {
+        this(header, false);
+    }
+
+    private Segment(SegmentHeader header, boolean begunHere) {
+        this.header = header;
+        this.name = name(header.segment());
+        this.begunHere = begunHere;
+    }
+
+    /** {@return a new, empty segment} */
+    public static Segment begin(SegmentHeader header) {
+        return new Segment(header, true);
+    }
+
+    public static String name(long segment) {
+        return PREFIX + HexFormat.of().toHexDigits(segment) + SUFFIX;
+    }
+
+    public static boolean isName(String name) {
+        return NAME.matcher(name).matches();
+    }
+
+    /** {@return the journal position of a file offset} */
+    public long position(long offset) {
+        return header.logicalStart() + offset - SegmentHeader.BYTES;
+    }
+}

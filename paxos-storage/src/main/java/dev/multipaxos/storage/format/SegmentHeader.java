@@ -1,0 +1,200 @@
+package dev.multipaxos.storage.format;
+
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.crypto.SegmentKeys;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.io.ReadBuffer;
+import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.storage.io.Writes;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The header of a segment, stored twice: once in each of the first two pages. The rest of each page is zero unless
+ * records are encrypted, in which case the page holds the encryption parameters and ends with a second CRC. Versions
+ * without encryption support read up to the first CRC and reject the file.
+ *
+ * @param node the node id
+ * @param cluster the hash of the founding record
+ * @param storageId the storage id
+ * @param segment the random id of the segment
+ * @param bytes the size of the file
+ * @param logicalStart the journal position of the first record
+ * @param previousSegment the id of the previous segment; 0 if this is the first
+ * @param previousEnd the file offset at which the previous segment's records end
+ * @param previousCrc the CRC of the previous segment's last record
+ * @param firstBatch the number of the first batch
+ * @param usedBefore true if the file is recycled, so that stale records instead of zeros follow the last record
+ * @param keys how the records are encrypted
+ */
+public record SegmentHeader(
+        int node,
+        long cluster,
+        long storageId,
+        long segment,
+        int bytes,
+        long logicalStart,
+        long previousSegment,
+        int previousEnd,
+        int previousCrc,
+        long firstBatch,
+        boolean usedBefore,
+        SegmentKeys keys) {
+
+    /** The highest supported format, used for encrypted segments. Unencrypted segments use format 1. */
+    static final int FORMAT = 2;
+
+    private static final int FORMAT_PLAIN = 1;
+    public static final int COPY_BYTES = 4096;
+
+    /** The offset of the first record. */
+    public static final int BYTES = 2 * COPY_BYTES;
+
+    private static final long MAGIC = 0x314D47455358504DL; // "MPXSEGM1" in the file
+    private static final int CRC_AT = 80;
+    private static final int KEYS_AT = 84;
+    private static final int PAGE_CRC_AT = COPY_BYTES - 4; // Only encrypted segments have this CRC.
+
+    /** {@return the size rounded up to whole pages} */
+    public static int roundUp(long bytes) {
+        return Math.toIntExact((bytes + COPY_BYTES - 1) / COPY_BYTES * COPY_BYTES);
+    }
+
+    /** {@return the placeholder header of a recycled file that is waiting to become this segment} */
+    public static SegmentHeader waiting(IdentityFile identityFile, long segment, int bytes) {
+        long never = Long.MAX_VALUE;
+        return new SegmentHeader(
+                identityFile.node(),
+                identityFile.cluster(),
+                identityFile.storageId(),
+                segment,
+                bytes,
+                never,
+                0,
+                0,
+                0,
+                never,
+                true,
+                SegmentKeys.NONE);
+    }
+
+    /** {@return the two pages of the header} */
+    public ByteBuffer encode() {
+        ByteBuffer pages = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        boolean isPlain = keys.equals(SegmentKeys.NONE);
+        short format = (short) (isPlain ? FORMAT_PLAIN : FORMAT);
+        for (int at = 0; at < BYTES; at += COPY_BYTES) {
+            pages.position(at);
+            pages.putLong(MAGIC).putShort(format).putShort(format).putInt(node);
+            pages.putLong(cluster).putLong(storageId).putLong(segment).putLong(logicalStart);
+            pages.putLong(previousSegment).putLong(firstBatch);
+            pages.putInt(previousEnd).putInt(previousCrc).putInt(bytes).putInt(usedBefore ? 1 : 0);
+            pages.putInt(crc(pages, at, CRC_AT));
+            if (!isPlain) {
+                keys.write(pages);
+                pages.putInt(at + PAGE_CRC_AT, crc(pages, at, PAGE_CRC_AT));
+            }
+        }
+        return pages.clear();
+    }
+
+    /**
+     * Writes and fsyncs the header of an empty or recycled file. A crash leaves either the old or the new header. An
+     * unencrypted header fits in one sector, which a disk writes atomically. For a larger header, one copy must be
+     * durable before the other is written.
+     */
+    public void write(DiskFile file) throws IOException {
+        ByteBuffer pages = encode();
+        if (!keys.equals(SegmentKeys.NONE)) {
+            Writes.all(file, pages.limit(COPY_BYTES), 0);
+            file.force(false);
+            pages.limit(BYTES);
+        }
+        Writes.all(file, pages, pages.position());
+        file.force(false);
+    }
+
+    /**
+     * Reads the header of a segment.
+     *
+     * @return the header, or null if neither copy is valid
+     * @throws StorageException if the header has an unknown version
+     */
+    public static @Nullable SegmentHeader read(DiskFile file, String path) throws IOException {
+        ReadBuffer readBuffer = ReadBuffer.overUnreadable(file);
+        readBuffer.endsAt(BYTES);
+        if (!readBuffer.holds(0, BYTES)) {
+            return null;
+        }
+        ByteBuffer pages = readBuffer.buffer();
+        boolean first = isWhole(pages, 0);
+        boolean second = isWhole(pages, COPY_BYTES);
+        if (!first && !second) {
+            return null;
+        }
+        int at = first ? 0 : COPY_BYTES;
+        int minimumReader = pages.getShort(at + 10) & 0xFFFF;
+        if (minimumReader > FORMAT) {
+            throw StorageErrors.unknownVersion(path, minimumReader, FORMAT);
+        }
+        try {
+            return decode(pages, at, minimumReader);
+        } catch (BufferUnderflowException e) {
+            throw StorageErrors.damaged(path, "its header cannot be understood: it ends too early");
+        }
+    }
+
+    /** {@return whether this header belongs to the given storage and segment id} */
+    public boolean belongsTo(IdentityFile identityFile, long id) {
+        return segment == id
+                && storageId == identityFile.storageId()
+                && node == identityFile.node()
+                && cluster == identityFile.cluster();
+    }
+
+    /** {@return the offset of the first corrupt copy, or -1} */
+    public static int damagedCopy(DiskFile file) throws IOException {
+        ReadBuffer readBuffer = new ReadBuffer(file, BYTES);
+        if (!readBuffer.holds(0, BYTES) || !isWhole(readBuffer.buffer(), 0)) {
+            return 0;
+        }
+        return isWhole(readBuffer.buffer(), COPY_BYTES) ? -1 : COPY_BYTES;
+    }
+
+    private static SegmentHeader decode(ByteBuffer pages, int at, int format) {
+        SegmentKeys keys = format == FORMAT_PLAIN
+                ? SegmentKeys.NONE
+                : SegmentKeys.read(
+                        pages.slice(at + KEYS_AT, PAGE_CRC_AT - KEYS_AT).order(ByteOrder.LITTLE_ENDIAN));
+
+        return new SegmentHeader(
+                pages.getInt(at + 12),
+                pages.getLong(at + 16),
+                pages.getLong(at + 24),
+                pages.getLong(at + 32),
+                pages.getInt(at + 72),
+                pages.getLong(at + 40),
+                pages.getLong(at + 48),
+                pages.getInt(at + 64),
+                pages.getInt(at + 68),
+                pages.getLong(at + 56),
+                (pages.getInt(at + 76) & 1) != 0,
+                keys);
+    }
+
+    private static boolean isWhole(ByteBuffer pages, int at) {
+        return pages.getLong(at) == MAGIC
+                && pages.getInt(at + CRC_AT) == crc(pages, at, CRC_AT)
+                && (pages.getShort(at + 10) != FORMAT || pages.getInt(at + PAGE_CRC_AT) == crc(pages, at, PAGE_CRC_AT));
+    }
+
+    private static int crc(ByteBuffer pages, int at, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(pages.slice(at, length));
+        return (int) crc.getValue();
+    }
+}

@@ -1,0 +1,217 @@
+package dev.multipaxos.storage.format;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A coarse index of the durable records of each group's slots. For each journal block of about 64 KiB and each group in
+ * it, the index stores the lowest and highest slot. It also summarizes each segment per group, so that trimming need
+ * not read segments. The data is held in primitive arrays: a journal of one gigabyte needs about half a megabyte.
+ *
+ * <p>The storage thread adds and drops entries, and the reading thread looks them up.
+ */
+public final class SlotIndex {
+    static final int BLOCK_BYTES = 64 * 1024;
+
+    private final List<Segment> segments = new ArrayList<>();
+    private int segmentsGone; // The number of the first segment.
+    private final Map<Integer, GroupIndex> groups = new HashMap<>();
+
+    // One entry per block.
+    private int blocks;
+    private int blocksGone; // The number of the first block.
+    private int[] segment = new int[64];
+    private int[] start = new int[64];
+    private int[] end = new int[64];
+    private int[] crcBefore = new int[64];
+
+    /** A part of a segment between record boundaries, and the range of the group's slots that it may contain. */
+    public record Block(Segment segment, int start, int end, int crcBefore, long slotFrom, long slotTo) {}
+
+    /**
+     * The blocks to read.
+     *
+     * @param blocks the blocks, in journal order
+     * @param slotTo the last slot for which all blocks are included
+     */
+    public record Selection(List<Block> blocks, long slotTo) {
+
+        /** {@return the end of the last of these blocks in a segment} */
+        public int end(Segment segment) {
+            return blocks.stream()
+                    .filter(block -> block.segment() == segment)
+                    .mapToInt(Block::end)
+                    .max()
+                    .orElse(0);
+        }
+    }
+
+    /** {@return the segments, in order; the last one is being written} */
+    public synchronized List<Segment> segments() {
+        return List.copyOf(segments);
+    }
+
+    /** Starts a segment, to which subsequently added records belong. */
+    public synchronized void add(Segment next) {
+        segments.add(next);
+    }
+
+    /** Adds the record that follows the one added last, in the segment added last. */
+    public synchronized void add(int offset, int length, int previousCrc, ByteBuffer buffer, int at) {
+        extend(offset, offset + length, previousCrc);
+        if (buffer.getShort(at + RecordLayout.FLAGS) == RecordLayout.OWN) {
+            return;
+        }
+        long from = buffer.getLong(at + RecordLayout.SLOT_FROM);
+        long to = buffer.getLong(at + RecordLayout.SLOT_TO);
+        touch(buffer.getInt(at + RecordLayout.GROUP), offset + length, length, from, to);
+    }
+
+    /** Adds a corrupt region after the last added record, so that a read of its slots detects the loss. */
+    public synchronized void addDamaged(int offset, int offsetEnd, BatchSummary lost) {
+        extend(offset, offsetEnd, 0);
+        for (int i = 0; i < lost.count(); i++) {
+            touch(lost.group(i), offsetEnd, 0, lost.slotFrom(i), lost.slotTo(i));
+        }
+    }
+
+    private void touch(int inGroup, int offsetEnd, int length, long from, long to) {
+        GroupIndex group = groups.computeIfAbsent(inGroup, none -> new GroupIndex());
+        Segment file = segments.get(segments.size() - 1);
+        group.hold(segmentsGone + segments.size() - 1, to, file.position(offsetEnd));
+        if (to != 0) {
+            group.add(blocksGone + blocks - 1, length, from, to);
+        }
+    }
+
+    private void extend(int offset, int offsetEnd, int previousCrc) {
+        int current = segmentsGone + segments.size() - 1;
+        if (blocks == 0 || segment[blocks - 1] != current || offset - start[blocks - 1] >= BLOCK_BYTES) {
+            if (blocks == segment.length) {
+                segment = Arrays.copyOf(segment, 2 * blocks);
+                start = Arrays.copyOf(start, 2 * blocks);
+                end = Arrays.copyOf(end, 2 * blocks);
+                crcBefore = Arrays.copyOf(crcBefore, 2 * blocks);
+            }
+            segment[blocks] = current;
+            start[blocks] = offset;
+            crcBefore[blocks] = previousCrc;
+            blocks++;
+        }
+        end[blocks - 1] = offsetEnd;
+    }
+
+    /**
+     * Finds the blocks to read for a slot range. A slot may occur in several distant blocks, so slots are selected in
+     * ascending order, each with all its blocks, until the blocks reach the size budget.
+     *
+     * @param from the first slot
+     * @param to the last slot
+     * @param maxBytes the size budget; the blocks of the first slot are always included
+     * @return the blocks and the last slot that they hold
+     */
+    public synchronized Selection find(int group, long from, long to, long maxBytes) {
+        GroupIndex entries = groups.get(group);
+        if (entries == null) {
+            return new Selection(List.of(), to);
+        }
+        List<Integer> candidates = new ArrayList<>();
+        for (int i = 0; i < entries.count; i++) {
+            if (entries.slotFrom[i] <= to && entries.slotTo[i] >= from) {
+                candidates.add(i);
+            }
+        }
+        List<Integer> bySlot = new ArrayList<>(candidates);
+        bySlot.sort((a, b) -> Long.compare(entries.slotFrom[a], entries.slotFrom[b]));
+        long last = to;
+        long first = bySlot.isEmpty() ? from : Math.max(from, entries.slotFrom[bySlot.get(0)]);
+        long bytes = 0;
+        for (int i : bySlot) {
+            if (bytes >= maxBytes && entries.slotFrom[i] > first) {
+                last = entries.slotFrom[i] - 1;
+                break;
+            }
+            bytes += entries.bytes[i];
+        }
+        List<Block> selected = new ArrayList<>();
+        for (int i : candidates) {
+            if (entries.slotFrom[i] <= last) {
+                int block = entries.block[i] - blocksGone;
+                Segment file = segments.get(segment[block] - segmentsGone);
+                selected.add(new Block(
+                        file, start[block], end[block], crcBefore[block], entries.slotFrom[i], entries.slotTo[i]));
+            }
+        }
+        return new Selection(selected, last);
+    }
+
+    /**
+     * Counts the obsolete segments. The last segment, which is being written, is never obsolete.
+     *
+     * @param points the trim point of each group
+     * @param below a journal position; segments that extend beyond it are kept
+     * @return the number of obsolete segments, starting with the oldest
+     */
+    public synchronized int obsolete(Map<Integer, TrimPoint> points, long below) {
+        int needed = segmentsGone + segments.size() - 1;
+        for (Map.Entry<Integer, GroupIndex> group : groups.entrySet()) {
+            TrimPoint point = points.getOrDefault(group.getKey(), TrimPoint.NONE);
+            needed = Math.min(needed, group.getValue().firstNeeded(point, needed));
+        }
+        int count = needed - segmentsGone;
+        while (count > 0 && segment(count).header.logicalStart() > below) {
+            count--;
+        }
+        return count;
+    }
+
+    /** {@return a segment by index, where 0 is the oldest} */
+    public synchronized Segment segment(int number) {
+        return segments.get(number);
+    }
+
+    /**
+     * Records that all of a group's live data was appended again after a journal position, so the group needs no
+     * segment that ends before that position.
+     */
+    public synchronized void copied(int group, long position) {
+        GroupIndex entries = groups.get(group);
+        for (int i = 1; entries != null && position > 0 && i < segments.size(); i++) {
+            if (segment(i).header.logicalStart() <= position) {
+                entries.copiedBefore(segmentsGone + i);
+            }
+        }
+    }
+
+    public synchronized boolean holds(int group) {
+        return groups.containsKey(group);
+    }
+
+    public synchronized boolean holds(Segment wanted) {
+        return segments.contains(wanted);
+    }
+
+    /** Removes the oldest segments from the index and returns them. */
+    public synchronized List<Segment> drop(int count) {
+        List<Segment> oldest = segments.subList(0, count);
+        List<Segment> dropped = List.copyOf(oldest);
+        oldest.clear();
+        segmentsGone += count;
+        int gone = 0;
+        while (gone < blocks && segment[gone] < segmentsGone) {
+            gone++;
+        }
+        blocks -= gone;
+        blocksGone += gone;
+        System.arraycopy(segment, gone, segment, 0, blocks);
+        System.arraycopy(start, gone, start, 0, blocks);
+        System.arraycopy(end, gone, end, 0, blocks);
+        System.arraycopy(crcBefore, gone, crcBefore, 0, blocks);
+        groups.values().removeIf(group -> !group.dropBefore(blocksGone, segmentsGone));
+        return dropped;
+    }
+}

@@ -1,0 +1,15 @@
+package dev.multipaxos.storage.io;
+
+import java.io.IOException;
+
+/** Disk space that is set aside so that small files can still be written when the disk is full. */
+public interface SpareSpace {
+
+    /** Writes a small file. */
+    interface SmallWrite {
+        void run() throws IOException;
+    }
+
+    /** Runs a write of the given size, and releases space for it if the disk is full. */
+    void withSpaceFor(int bytes, SmallWrite write) throws IOException;
+}

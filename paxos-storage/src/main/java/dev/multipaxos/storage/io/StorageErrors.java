@@ -1,0 +1,169 @@
+package dev.multipaxos.storage.io;
+
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.spi.StorageException.Code;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the storage exceptions. Each message states the problem and the action that the operator should take. */
+public final class StorageErrors {
+    private static final String REPLACE =
+            " If you cannot restore the disk to its previous state, this member is lost; the other members"
+                    + " continue as long as they are a majority.";
+
+    private StorageErrors() {}
+
+    public static StorageException damaged(String file, long offset, String what, @Nullable Throwable cause) {
+        return new StorageException(
+                Code.DAMAGED,
+                file + ": offset " + offset + ": " + what
+                        + ", although the data was durable: the disk has lost or changed it." + REPLACE,
+                cause);
+    }
+
+    public static StorageException stateLost(String file, long offset) {
+        return damaged(
+                file,
+                offset,
+                "the record differs from what was written and cannot be reconstructed from the surrounding"
+                        + " records, so this node's promises and votes are lost",
+                null);
+    }
+
+    public static StorageException damaged(String file, String what) {
+        return new StorageException(Code.DAMAGED, file + ": " + what + "." + REPLACE, null);
+    }
+
+    public static StorageException notUnderstood(String where, IOException cause) {
+        return new StorageException(
+                Code.DAMAGED,
+                where + ": the record is intact but cannot be understood: " + cause.getMessage()
+                        + ". Start the version that wrote it, or a later one.",
+                cause);
+    }
+
+    public static StorageException missing(String file, String what) {
+        return new StorageException(
+                Code.MISSING_FILE, file + " is missing: " + what + ". Put the file back." + REPLACE, null);
+    }
+
+    public static StorageException unknownVersion(String file, int found, int known) {
+        return new StorageException(
+                Code.UNKNOWN_VERSION,
+                file + " needs a reader of format " + found + ", this version reads format " + known
+                        + ". Start the version that wrote it, or a later one.",
+                null);
+    }
+
+    public static StorageException inUse(String file) {
+        return new StorageException(
+                Code.IN_USE,
+                file + " is locked: another process, or another node in this process, uses the directory. Close"
+                        + " that one first, or, if it is another member, give each member its own directory.",
+                null);
+    }
+
+    public static StorageException failed(String file, IOException cause) {
+        return new StorageException(
+                Code.IO_FAILED,
+                file + ": " + cause
+                        + ". The last writes may not be on the disk. Check the disk and its free space, then restart"
+                        + " the process.",
+                cause);
+    }
+
+    // ---- key errors: no data is corrupt, and no file was changed
+
+    public static StorageException keyMissing(String file, String id, boolean hasKeys) {
+        return new StorageException(
+                Code.MISSING_FILE,
+                file + " is encrypted with key '" + id + "', "
+                        + (hasKeys
+                                ? "which is not among the keys of this storage. Put it back there."
+                                : "and the storage was opened without keys. Open it with"
+                                        + " FileStorage.at(directory, keys).")
+                        + " Nothing was changed.",
+                null);
+    }
+
+    public static StorageException keyWrong(String file, String id) {
+        return new StorageException(
+                Code.MISSING_FILE,
+                file + " was encrypted with a different key than the one that now has the id '" + id
+                        + "'. Restore the original key under that id, and give the newer key its own id. Nothing was"
+                        + " changed.",
+                null);
+    }
+
+    public static StorageException keysUnread(String directory, String what, @Nullable Exception cause) {
+        return new StorageException(
+                Code.MISSING_FILE,
+                directory + ": its keys cannot be used: " + what
+                        + (cause == null ? "" : ": " + (cause instanceof IOException ? cause.getMessage() : cause))
+                        + ". Nothing was changed.",
+                cause);
+    }
+
+    /** {@return the message of {@link #keysUnread} without the parts that apply only at startup} */
+    public static String keyProblem(StorageException unread) {
+        return String.valueOf(unread.getMessage()).replaceAll("^[A-Z_]+: |\\. Nothing was changed\\.$", "");
+    }
+
+    public static StorageException unencrypted(String file) {
+        return new StorageException(
+                Code.MISSING_FILE,
+                file + " is not encrypted, and the storage was opened with FileStorage.withEncryptionRequired()."
+                        + " If this member has run without encryption, start it without that setting and finish the"
+                        + " key rotation first. Otherwise the file was put there by another party: do not trust this"
+                        + " directory, and replace the member. Nothing was changed.",
+                null);
+    }
+
+    // ---- snapshot errors: the journal is not affected, and other members have their own snapshots
+
+    public static StorageException damagedSnapshot(String file, long offset, String what, @Nullable Throwable cause) {
+        return new StorageException(
+                Code.DAMAGED,
+                file + ": offset " + offset + ": " + what
+                        + ": the disk has lost or changed it. No other data is affected; the next snapshot, or a"
+                        + " snapshot from another member, replaces it.",
+                cause);
+    }
+
+    public static StorageException forgedSnapshot(String file, long offset) {
+        return damagedSnapshot(file, offset, "it was modified without the key", null);
+    }
+
+    public static StorageException unreadSnapshot(String file, long offset, IOException cause) {
+        return cause instanceof ClosedChannelException
+                ? failedSnapshot(file, cause) // An interrupt or the closing of the storage closed the channel.
+                : new StorageException(
+                        Code.IO_FAILED,
+                        file + ": offset " + offset + ": cannot be read (" + cause
+                                + "). The file is kept and retried while it is needed; the next snapshot, or a"
+                                + " snapshot from another member, replaces it: check the disk.",
+                        cause);
+    }
+
+    public static StorageException foreignSnapshot(String file, long found, long expected) {
+        return new StorageException(
+                Code.FOREIGN,
+                file + " is a snapshot of cluster " + Long.toHexString(found) + ", not of " + Long.toHexString(expected)
+                        + ". It came from elsewhere: remove it.",
+                null);
+    }
+
+    public static StorageException failedSnapshot(String file, IOException cause) {
+        return new StorageException(
+                Code.IO_FAILED,
+                file + ": " + cause
+                        + ". This snapshot is abandoned, and the journal is not affected: check the disk and its free"
+                        + " space.",
+                cause);
+    }
+
+    public static StorageException closed(String file) {
+        return new StorageException(Code.IO_FAILED, file + ": the storage was closed. Open it again.", null);
+    }
+}

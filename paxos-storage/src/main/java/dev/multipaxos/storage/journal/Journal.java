@@ -1,0 +1,236 @@
+package dev.multipaxos.storage.journal;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.storage.crypto.ContentCipher;
+import dev.multipaxos.storage.crypto.SegmentKeys;
+import dev.multipaxos.storage.directory.SegmentPreallocator;
+import dev.multipaxos.storage.directory.SpaceGauge;
+import dev.multipaxos.storage.directory.StorageDirectory;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.BatchSummary;
+import dev.multipaxos.storage.format.ChainedCrc;
+import dev.multipaxos.storage.format.RecordLayout;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.format.SlotIndex;
+import dev.multipaxos.storage.io.Writes;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * Writes the journal. A batch consists of the records between two syncs, and costs one gathering write and one fsync.
+ * The journal moves to the next segment only when all records in the current one are durable, so a segment that has a
+ * successor has no torn tail.
+ *
+ * <p>Owned by the storage thread. That thread must not be interrupted, because an interrupt would close the file.
+ */
+public final class Journal {
+
+    /**
+     * The end of the journal, as found by recovery.
+     * @param segment the last segment
+     * @param end the offset in that segment at which the next batch is written
+     * @param crc the CRC of the last record
+     * @param batch the number of the last batch
+     * @param marks the group marks of that batch
+     * @param mark a journal position below which all data was durable; it covers all records
+     * @param unmarked true if no sync mark in the journal itself covers the last records
+     */
+    public record End(Segment segment, int end, int crc, long batch, BatchSummary marks, long mark, boolean unmarked) {}
+
+    /** The number of times that free disk space is measured while a segment fills. It is also measured at rotation. */
+    private static final int MEASURES_PER_SEGMENT = 16;
+
+    private final StorageDirectory directory;
+    private final SegmentPreallocator segmentPreallocator;
+    private final SpaceGauge gauge;
+    private final SlotIndex index;
+    private final ChainedCrc chainedCrc;
+    private final Batch batch;
+
+    private Segment segment;
+    private DiskFile file;
+    private int end; // The end offset of the durable records in the file.
+    private int crc;
+    private long number; // The number of the last batch.
+    private boolean unmarked;
+    private boolean keysAsked; // Whether the keys were reloaded since the segment was started.
+    private volatile long durable;
+    private long measuredAt; // The durable position when free space was last measured.
+
+    public Journal(
+            StorageDirectory directory,
+            SegmentPreallocator segmentPreallocator,
+            SpaceGauge gauge,
+            SlotIndex index,
+            End found)
+            throws IOException {
+        this.directory = directory;
+        this.segmentPreallocator = segmentPreallocator;
+        this.gauge = gauge;
+        this.index = index;
+        this.chainedCrc =
+                new ChainedCrc(directory.owner().cluster(), directory.owner().storageId());
+        this.batch = new Batch(found.marks(), directory.manifest().bootCount(), new ContentCipher(directory.keyring()));
+        this.segment = found.segment();
+        if (!directory.keyring().mayWriteTo(segment.header.keys())) {
+            throw new IllegalStateException(
+                    segment.name + " has the key of an earlier run, which must not be used again");
+        }
+        this.file = directory.disk().forJournal(segment.name, directory.disk().open(segment.name, true));
+        this.end = found.end();
+        this.crc = found.crc();
+        this.number = found.batch();
+        this.unmarked = found.unmarked();
+        this.durable = segment.position(end);
+    }
+
+    public long durable() {
+        return durable;
+    }
+
+    /** {@return the file being written, for messages} */
+    public String path() {
+        return directory.disk().describe(segment.name);
+    }
+
+    public void append(int group, int kind, long slotFrom, long slotTo, long round, int node, Bytes head, Bytes body)
+            throws IOException {
+        long bodyBytes = (long) head.length() + body.length();
+        if (batch.bytesWith(group, length(bodyBytes)) > remainingBytes()) {
+            sync();
+            if (batch.bytesWith(group, length(bodyBytes)) > remainingBytes()) {
+                // The next segment may be encrypted.
+                int tag = directory.keyring().isUsed() ? ContentCipher.TAG_BYTES : 0;
+                rotate(batch.bytesWith(group, RecordLayout.length(bodyBytes + tag)));
+            }
+        }
+        batch.add(group, kind, slotFrom, slotTo, round, node, head, body, (int) length(bodyBytes));
+    }
+
+    /** {@return the on-disk size of a record in the active segment} */
+    private long length(long bodyBytes) {
+        return RecordLayout.length(
+                segment.header.keys().own() == null ? bodyBytes : bodyBytes + ContentCipher.TAG_BYTES);
+    }
+
+    public void sync() throws IOException {
+        if (!batch.isEmpty()) {
+            write();
+            unmarked = true;
+        }
+    }
+
+    /**
+     * Writes the first batch of this run. It is empty: it marks the recovered records as durable, and records the boot
+     * count.
+     */
+    public void begin() throws IOException {
+        unmarked = true;
+        mark();
+    }
+
+    /** Writes an empty batch, whose header records that all earlier data is durable. */
+    public void mark() throws IOException {
+        sync();
+        if (unmarked) {
+            if (batch.bytes() > remainingBytes()) {
+                rotate(batch.bytes());
+            }
+            write();
+            unmarked = false;
+        }
+    }
+
+    /** {@return approximately how many bytes can be appended before the reserve is needed} */
+    public long appendableBytes() {
+        long further = segmentPreallocator.availableBytes();
+        boolean inReserve = further == 0 && !directory.diskReserve().exists();
+        return inReserve ? 0 : further + Math.max(0, remainingBytes() - batch.bytes());
+    }
+
+    private long remainingBytes() {
+        return (long) segment.header.bytes() - end;
+    }
+
+    private void write() throws IOException {
+        ByteBuffer[] sources = batch.seal(chainedCrc, segment, end, number + 1, durable, crc);
+        int bytes = (int) batch.bytes();
+        Writes.all(file, sources, end);
+        file.force(false);
+        number++;
+        synchronized (index) {
+            crc = batch.publish(index, end, crc);
+        }
+        end += bytes;
+        batch.next();
+        durable = segment.position(end);
+        if (durable - measuredAt >= segment.header.bytes() / MEASURES_PER_SEGMENT) {
+            measure();
+        }
+        if (segmentPreallocator.needsWholeReserve(durable)) {
+            segmentPreallocator.prepare();
+        }
+        if (remainingBytes() < (segment.header.bytes() - SegmentHeader.BYTES) / 2 || gauge.isSmallVolume()) {
+            segmentPreallocator.prepare();
+            if (!keysAsked) {
+                keysAsked = true;
+                directory.keyring().reloadInBackground();
+            }
+        }
+    }
+
+    /** Measures the free disk space. */
+    public void measure() {
+        measuredAt = durable;
+        gauge.measure();
+    }
+
+    /** Continues in a new segment. The manifest lists the segment before any record is written to it. */
+    private void rotate(long bytesMin) throws IOException {
+        SegmentPreallocator.Spare spare =
+                segmentPreallocator.take(SegmentHeader.roundUp(SegmentHeader.BYTES + bytesMin));
+        SegmentHeader header = new SegmentHeader(
+                segment.header.node(),
+                segment.header.cluster(),
+                segment.header.storageId(),
+                spare.segment(),
+                spare.bytes(),
+                durable,
+                segment.header.segment(),
+                end,
+                crc,
+                number + 1,
+                spare.usedBefore(),
+                SegmentKeys.of(directory.keyring().beginSegment()));
+        DiskFile left = file;
+        file = spare.file(); // Assigned now, so that close() finds the file even if the following steps fail.
+        try {
+            header.write(file);
+            directory.replaceManifest(directory.manifest().with(spare.segment(), durable));
+        } finally {
+            left.close();
+        }
+        file = directory.disk().forJournal(spare.name(), file);
+        segment = Segment.begin(header);
+        end = SegmentHeader.BYTES;
+        keysAsked = false;
+        unmarked = false; // The segment header is a sync mark.
+        index.add(segment);
+        directory.keyring().files().addSegment(segment.name, segment.header.keys());
+        measure();
+    }
+
+    /** Continues in a new segment if the one in use holds records that are not under the current key. */
+    public void rollIfOutdated() throws IOException {
+        if (directory.keyring().isOutdated(segment.name)) {
+            sync();
+            rotate(batch.bytes());
+            begin(); // All earlier segments may be trimmed, and one batch must record the boot count.
+        }
+    }
+
+    public void close() throws IOException {
+        file.close();
+    }
+}

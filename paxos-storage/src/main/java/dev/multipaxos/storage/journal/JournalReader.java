@@ -1,0 +1,205 @@
+package dev.multipaxos.storage.journal;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.DurableStorage.RecordVisitor;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.crypto.ContentCipher;
+import dev.multipaxos.storage.crypto.Keyring;
+import dev.multipaxos.storage.disk.Disk;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.ChainedCrc;
+import dev.multipaxos.storage.format.CorruptRange;
+import dev.multipaxos.storage.format.IdentityFile;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SegmentScan;
+import dev.multipaxos.storage.format.SlotIndex;
+import dev.multipaxos.storage.io.StorageErrors;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Reads selected parts of the durable journal while it is being written. Owned by the reading thread. */
+public final class JournalReader {
+    /** The maximum number of open files. The requested slots may alternate between several segments. */
+    private static final int FILES_MAX = 8;
+
+    private final Disk disk;
+    private final SlotIndex index;
+    private final ChainedCrc chainedCrc;
+    private final ContentCipher cipher;
+    private final Map<Segment, DiskFile> files = new LinkedHashMap<>(); // Closed in the order of opening.
+
+    public JournalReader(Disk disk, SlotIndex index, IdentityFile identityFile, Keyring keys) {
+        this.disk = disk;
+        this.index = index;
+        this.chainedCrc = new ChainedCrc(identityFile.cluster(), identityFile.storageId());
+        this.cipher = new ContentCipher(keys);
+    }
+
+    /** A record or, if {@code corruptRange} is set, a corrupt region and the slot range that may be missing. */
+    private record Found(
+            int kind,
+            long slotFrom,
+            long slotTo,
+            Bytes body,
+            @Nullable CorruptRange corruptRange) {}
+
+    /**
+     * Reads records. All records of the selected blocks are collected first, because a later block may hold an earlier
+     * slot again. Only then is it known which slots fit completely within the budget.
+     */
+    public long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor) throws IOException {
+        closeTrimmed();
+        for (long from = slotFrom; from <= slotTo; ) {
+            SlotIndex.Selection selection = index.find(group, from, slotTo, maxBytes);
+            List<Found> found;
+            try {
+                found = gather(selection, group, from);
+            } catch (IOException e) {
+                if (areHeld(selection)) {
+                    throw e;
+                }
+                continue; // A file was deleted concurrently and is no longer in the index.
+            }
+            if (found.stream().anyMatch(record -> record.corruptRange != null) && !areHeld(selection)) {
+                continue; // A file was being truncated concurrently.
+            }
+            if (!found.isEmpty()) {
+                return deliver(group, found, lastWithin(found, from, selection.slotTo(), maxBytes), visitor);
+            }
+            if (selection.slotTo() >= slotTo) {
+                break;
+            }
+            from = selection.slotTo() + 1; // The blocks span these slots but do not hold them.
+        }
+        return slotFrom - 1;
+    }
+
+    private boolean areHeld(SlotIndex.Selection selection) {
+        return selection.blocks().stream().allMatch(block -> index.holds(block.segment()));
+    }
+
+    private List<Found> gather(SlotIndex.Selection selection, int group, long slotFrom) throws IOException {
+        List<Found> found = new ArrayList<>();
+        SegmentScan scan = null;
+        Segment segment = null;
+        for (SlotIndex.Block block : selection.blocks()) {
+            if (scan == null || segment != block.segment()) {
+                segment = block.segment();
+                scan = new SegmentScan(disk, segment, readable(segment), chainedCrc);
+                scan.endsAt(selection.end(segment));
+            }
+            gather(scan, block, group, slotFrom, selection.slotTo(), found);
+        }
+        return found;
+    }
+
+    private static long deliver(int group, List<Found> found, long last, RecordVisitor visitor)
+            throws StorageException {
+        for (Found record : found) {
+            CorruptRange corruptRange = record.corruptRange;
+            if (record.slotFrom > last) {
+                continue;
+            }
+            if (corruptRange != null) {
+                corruptRange.reportTo(visitor, group, record.slotFrom, record.slotTo, 0, 0);
+            } else {
+                try {
+                    visitor.record(group, record.kind, record.slotFrom, record.slotTo, record.body);
+                } catch (StorageException e) {
+                    throw e;
+                } catch (IOException e) {
+                    throw StorageErrors.notUnderstood("group " + group + ", slot " + record.slotFrom, e);
+                }
+            }
+        }
+        return last;
+    }
+
+    private void gather(
+            SegmentScan scan, SlotIndex.Block block, int group, long slotFrom, long slotTo, List<Found> found)
+            throws IOException {
+        int crc = block.crcBefore();
+        for (long at = block.start(); at >= 0 && at < block.end(); ) {
+            if (!scan.moveTo(at, block.end(), crc)) {
+                found.add(new Found(
+                        0,
+                        Math.max(slotFrom, block.slotFrom()),
+                        Math.min(slotTo, block.slotTo()),
+                        Bytes.EMPTY,
+                        new CorruptRange(scan.path(), at)));
+                at = scan.nextBatchHeader(at + 8, block.end());
+                continue;
+            }
+            crc = scan.crc();
+            at = scan.next();
+            if (!scan.isBatchHeader()
+                    && scan.group() == group
+                    && scan.slotTo() != 0
+                    && scan.slotFrom() <= slotTo
+                    && scan.slotTo() >= slotFrom) {
+                Bytes body = scan.body(cipher);
+                CorruptRange corruptRange = body == null ? new CorruptRange(scan.path(), at - scan.length()) : null;
+                found.add(new Found(
+                        scan.kind(), scan.slotFrom(), scan.slotTo(), body == null ? Bytes.EMPTY : body, corruptRange));
+            }
+        }
+    }
+
+    /** {@return the last slot that still fits, at least the first one found} */
+    private static long lastWithin(List<Found> found, long slotFrom, long slotTo, long maxBytes) {
+        List<Found> bySlot = new ArrayList<>(found);
+        bySlot.sort((a, b) -> Long.compare(a.slotFrom, b.slotFrom));
+        long last = slotFrom - 1;
+        long bytes = 0;
+        for (Found record : bySlot) {
+            if (bytes >= maxBytes && last >= slotFrom && record.slotFrom > last) {
+                return last;
+            }
+            bytes += record.body.length();
+            last = Math.max(last, Math.min(record.slotTo, slotTo));
+        }
+        return last;
+    }
+
+    /** Closes trimmed segments, because a deleted file keeps its disk space while it is open. */
+    private void closeTrimmed() throws IOException {
+        for (Iterator<Map.Entry<Segment, DiskFile>> open = files.entrySet().iterator(); open.hasNext(); ) {
+            Map.Entry<Segment, DiskFile> file = open.next();
+            if (!index.holds(file.getKey())) {
+                open.remove();
+                file.getValue().close();
+            }
+        }
+    }
+
+    private DiskFile readable(Segment segment) throws IOException {
+        DiskFile file = files.get(segment);
+        if (file == null) {
+            if (files.size() == FILES_MAX) {
+                Iterator<DiskFile> opened = files.values().iterator();
+                DiskFile first = opened.next();
+                opened.remove();
+                first.close();
+            }
+            file = disk.open(segment.name, false);
+            files.put(segment, file);
+        }
+        return file;
+    }
+
+    /** Closes the files. An interrupted reader has lost its channel and opens a new one on the next read. */
+    public void close() throws IOException {
+        try {
+            for (DiskFile file : files.values()) {
+                file.close();
+            }
+        } finally {
+            files.clear();
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.multipaxos.storage.journal;
+
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
+import dev.multipaxos.storage.directory.BackgroundDeleter;
+import dev.multipaxos.storage.directory.SegmentPreallocator;
+import dev.multipaxos.storage.directory.StorageDirectory;
+import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SlotIndex;
+import dev.multipaxos.storage.format.TrimPoint;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Removes obsolete segments, oldest first. A manifest without them is made durable first, and then they are recycled or
+ * deleted in the background. A crash in between leaves files that the next start recognizes by their position or
+ * temporary name, and deletes.
+ *
+ * <p>Owned by the storage thread.
+ */
+public final class Trimmer {
+    private static final Logger LOG = LoggerFactory.getLogger(Trimmer.class);
+
+    /** Used instead of a group id when the number of bytes to keep applies to all groups. */
+    public static final int ALL_GROUPS = 0;
+
+    private final StorageDirectory directory;
+    private final SlotIndex index;
+    private final BackgroundDeleter backgroundDeleter;
+    private final SegmentPreallocator segmentPreallocator;
+    private final Map<Integer, Long> keepBytes = new HashMap<>(); // The latest request of each group.
+
+    public Trimmer(
+            StorageDirectory directory,
+            SlotIndex index,
+            BackgroundDeleter backgroundDeleter,
+            SegmentPreallocator segmentPreallocator) {
+        this.directory = directory;
+        this.index = index;
+        this.backgroundDeleter = backgroundDeleter;
+        this.segmentPreallocator = segmentPreallocator;
+    }
+
+    public static void check(GroupTrim trim, long keep, long durable) {
+        for (long position : new long[] {trim.restatedFrom(), trim.copiedFrom()}) {
+            if (trim.group() <= 0 || trim.upTo() < 0 || position < 0 || position > durable || keep < 0) {
+                throw new IllegalArgumentException("group " + trim.group() + " must be positive, slot " + trim.upTo()
+                        + " and " + keep + " bytes to keep not negative, position " + position + " from 0 to " + durable
+                        + ", the durable end");
+            }
+        }
+    }
+
+    /** Trims the journal. All appended records must already be durable. */
+    public void trim(List<GroupTrim> trims, int keeper, long keep, long durable) throws IOException {
+        Manifest now = directory.manifest();
+        Map<Integer, TrimPoint> points = new TreeMap<>(now.trims());
+        if (keeper == ALL_GROUPS) {
+            keepBytes.clear();
+            points.entrySet()
+                    .removeIf(point -> point.getValue().upTo() == GroupTrim.GONE && !index.holds(point.getKey()));
+        }
+        for (GroupTrim trim : trims) {
+            points.put(
+                    trim.group(),
+                    points.getOrDefault(trim.group(), TrimPoint.NONE).and(trim.upTo(), trim.restatedFrom()));
+            index.copied(trim.group(), trim.copiedFrom());
+        }
+        keepBytes.put(keeper, keep);
+        long kept = 0;
+        for (long bytes : keepBytes.values()) {
+            kept = Math.max(kept, bytes);
+        }
+        int count = index.obsolete(points, durable - kept);
+        if (count == 0 && points.equals(now.trims())) {
+            return;
+        }
+        long start = index.segment(count).header.logicalStart();
+        directory.replaceManifest(now.without(count, start, points, durable));
+        if (count > 0) {
+            List<Segment> dropped = index.drop(count);
+            LOG.info(
+                    "{}: trimmed up to journal position {}, {} segments",
+                    directory.disk().describe(""),
+                    start,
+                    count);
+            Set<String> begunHere = dropped.stream()
+                    .filter(segment -> segment.begunHere && mayBeRecycled(segment))
+                    .map(segment -> segment.name)
+                    .collect(Collectors.toSet());
+            backgroundDeleter.remove(
+                    dropped.stream().map(segment -> segment.name).toList(),
+                    name -> begunHere.contains(name) && segmentPreallocator.recycle(name));
+        }
+    }
+
+    /**
+     * A recycled file keeps its old content after the new records. With encryption, that content must not be plaintext.
+     */
+    private boolean mayBeRecycled(Segment segment) {
+        return !directory.keyring().isUsed() || segment.header.keys().own() != null;
+    }
+}

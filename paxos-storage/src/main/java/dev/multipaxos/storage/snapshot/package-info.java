@@ -1,0 +1,5 @@
+/** Writes and reads snapshot files. Internal. */
+@NullMarked
+package dev.multipaxos.storage.snapshot;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,59 @@
+package dev.multipaxos.storage.verify;
+
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.crypto.Encryption;
+import dev.multipaxos.storage.crypto.Keyring;
+import dev.multipaxos.storage.disk.Disk;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.SnapshotLayout;
+import dev.multipaxos.storage.format.SnapshotName;
+import dev.multipaxos.storage.inspect.DirectoryVisitor;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** Verifies every byte of a snapshot without modifying it. */
+final class SnapshotInspection {
+    private final Disk disk;
+    private final long cluster;
+    private final DirectoryVisitor visitor;
+
+    SnapshotInspection(Disk disk, long cluster, DirectoryVisitor visitor) {
+        this.disk = disk;
+        this.cluster = cluster;
+        this.visitor = visitor;
+    }
+
+    void check(SnapshotName name) throws IOException {
+        SnapshotLayout layout = new SnapshotLayout(cluster, name, Keyring.NONE, null);
+        try (DiskFile file = disk.open(name.file(), false)) {
+            if (name.kind() == SnapshotName.Kind.DISMISSED
+                    || name.kind() == SnapshotName.Kind.FAILED) { // The file may have been truncated.
+                visitor.other(name.file(), file.size());
+                return;
+            }
+            long bytes;
+            try {
+                bytes = layout.readWithoutKey(file, disk.describe(name.file()));
+            } catch (StorageException e) {
+                visitor.damage(name.file(), 0, String.valueOf(e.getMessage()));
+                return;
+            }
+            visitor.snapshot(name.file(), name.group(), name.slot(), bytes);
+            Encryption how = layout.encryption();
+            if (how != null) {
+                visitor.encrypted(name.file(), how.keyId());
+            }
+            checkChunks(layout, name.file(), file, bytes);
+        }
+    }
+
+    private void checkChunks(SnapshotLayout layout, String name, DiskFile file, long bytes) throws IOException {
+        ByteBuffer chunk = SnapshotLayout.chunkBuffer();
+        for (long number = 0; number * SnapshotLayout.CHUNK_BYTES < bytes; number++) {
+            int length = (int) Math.min(SnapshotLayout.CHUNK_BYTES, bytes - number * SnapshotLayout.CHUNK_BYTES);
+            if (!layout.fetch(file, number, length, chunk, disk.describe(name))) {
+                visitor.damage(name, layout.place(number), "the chunk differs from what was written");
+            }
+        }
+    }
+}

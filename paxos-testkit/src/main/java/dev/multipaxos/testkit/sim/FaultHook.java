@@ -1,0 +1,46 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.storage.disk.Disk;
+import java.util.function.LongConsumer;
+
+/**
+ * Hooks with which a test plants a bug, to verify that the simulation detects it. All hooks sit between the components
+ * of a node, never inside them.
+ */
+interface FaultHook {
+
+    /** Plants no bug. */
+    FaultHook NONE = new FaultHook() {};
+
+    /** Wraps the disk that the storage uses. */
+    default Disk disk(int node, Disk disk) {
+        return disk;
+    }
+
+    /** Wraps the storage that the node uses. */
+    default DurableStorage storage(int node, DurableStorage storage) {
+        return storage;
+    }
+
+    /** Wraps the journal that the driver uses. {@code durable} reports the disk's progress to the driver. */
+    default Driver.Journal journal(int node, Driver.Journal journal, LongConsumer durable) {
+        return journal;
+    }
+
+    /** Replaces the configuration that a node is given. */
+    default Configuration configuration(int node, Configuration configuration) {
+        return configuration;
+    }
+
+    /** Replaces an arriving message. */
+    default Message arrives(int from, int to, Message message) {
+        return message;
+    }
+
+    /** Called before a node starts from this disk. */
+    default void starts(int node, SimulatedDisk disk) {}
+}

@@ -1,0 +1,253 @@
+package dev.multipaxos.testkit.sim;
+
+import static dev.multipaxos.testkit.sim.Checks.check;
+
+import dev.multipaxos.core.Register;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/**
+ * Starts a {@link Impostor} in place of a node or alongside it, and checks that no peer mistakes it for the node. A
+ * replaced node is lost permanently, so this counts as corruption, which is limited so that the other nodes still form
+ * a quorum.
+ *
+ * <p>After a restart, peers remember only part of the state that they saw of a storage. A copy is therefore used only
+ * when it is so old that the peers' durable state suffices to detect it. A copy that restarts often enough, or that
+ * meets a peer whose disk has lost that state, may be admitted. The simulated operator then stops it before it sends
+ * any message.
+ */
+final class ImpostorFaults {
+
+    private static final int LIVES_BEHIND = 2; // keeps a copy's next boot count below the one that peers know
+    private static final int STARTS_MAX = 400;
+    private static final int ATTEMPTS_MAX = 50;
+
+    /** A copy of a node's disk from one of its incarnations. */
+    private record Copy(SimulatedDisk disk, long life) {}
+
+    /**
+     * A copy whose boot count was inflated by isolated restarts. It was taken at boot count {@code life}, and first
+     * meets its peers at boot count {@code firstContact}, with the given restart token.
+     */
+    private record Inflated(long life, long firstContact, long token) {}
+
+    private final Simulation simulation;
+    private final Swarm swarm;
+    private final InvariantChecker invariantChecker;
+    private final Map<Integer, Copy> copies = new HashMap<>(); // by node
+    private final Map<Integer, Inflated> inflated = new HashMap<>(); // by node
+    private final List<SimulatedNode> twins = new ArrayList<>();
+
+    ImpostorFaults(Simulation simulation, Swarm swarm, InvariantChecker invariantChecker) {
+        this.simulation = simulation;
+        this.swarm = swarm;
+        this.invariantChecker = invariantChecker;
+    }
+
+    // ---- starting impostors ----
+
+    void wipe(SimulatedNode node) {
+        if (mayStrike(node) && !node.losesStore()) {
+            replace(node, Impostor.WIPED, new SimulatedDisk("empty"));
+        }
+    }
+
+    void restoreOldCopy(SimulatedNode node, SplittableRandom random) {
+        withOldCopy(node, random, copy -> replace(node, Impostor.OLD_COPY, copy));
+    }
+
+    void startTwin(SimulatedNode node, SplittableRandom random) {
+        if (random.nextBoolean()) {
+            withOldCopy(node, random, copy -> beside(node, Impostor.COPIED_TWIN, copy, random));
+        } else if (mayStrike(node) && othersKnow(node, 1)) {
+            beside(node, Impostor.EMPTY_TWIN, new SimulatedDisk("empty"), random);
+        }
+    }
+
+    /**
+     * Allows an impostor only if enough other nodes remain, and only after bootstrap, which needs more nodes than
+     * normal operation.
+     */
+    private boolean mayStrike(SimulatedNode node) {
+        long others = simulation.nodes().stream()
+                .filter(other -> other != node && other.countsAsFaulty())
+                .count();
+        return !simulation.isCalm()
+                && !swarm.unbounded()
+                && node.isUp()
+                && isNamed(node, invariantChecker.members())
+                && !node.countsAsFaulty()
+                && others < swarm.quorums().voters() - swarm.needed()
+                && simulation.nodes().stream().allMatch(SimulatedNode::isConfirmed);
+    }
+
+    /**
+     * A node that is not an initial member has no fixed identity until the log names its storage. Until then another
+     * process may take its place.
+     */
+    private boolean isNamed(SimulatedNode node, Register register) {
+        return swarm.isFounder(node.id()) || register.members().storage(node.id()) != 0;
+    }
+
+    /** {@return whether all other nodes have durably recorded at least this boot count for the node} */
+    private boolean othersKnow(SimulatedNode node, long life) {
+        return simulation.nodes().stream()
+                .allMatch(other -> other == node || other.facts().knownLife(node.id()) >= life);
+    }
+
+    /**
+     * Passes an old copy of the node's disk to {@code use}. Skips nodes whose state machine has its own store, because
+     * there is no old copy of the store and the disk copy is useless without it.
+     */
+    private void withOldCopy(SimulatedNode node, SplittableRandom random, Consumer<SimulatedDisk> use) {
+        if (mayStrike(node) && !node.hasStore()) {
+            copies.computeIfAbsent(node.id(), id -> new Copy(node.disk().copy(), node.bootCount()));
+            age(node, random, ATTEMPTS_MAX, use);
+        }
+    }
+
+    /** Restarts a node repeatedly until its copy is old enough. */
+    private void age(SimulatedNode node, SplittableRandom random, int attempts, Consumer<SimulatedDisk> use) {
+        Copy copy = copies.get(node.id());
+        if (copy == null || simulation.isCalm() || node.countsAsFaulty() || attempts == 0) {
+            return;
+        }
+        if (mayStrike(node) && othersKnow(node, copy.life + LIVES_BEHIND)) {
+            use.accept(random.nextBoolean() ? copy.disk.copy() : startedOften(node, copy, random));
+            return;
+        }
+        if (node.isUp() && othersKnow(node, node.bootCount())) {
+            simulation.crash(node, false);
+            simulation.restartLater(node);
+        }
+        simulation.later(
+                1 + random.nextInt(10 * swarm.parameters().electionTicks() * Swarm.TICK_MICROS),
+                () -> age(node, random, attempts - 1, use));
+    }
+
+    /** {@return the copy, restarted in isolation until its boot count and journal position exceed the original's} */
+    private SimulatedDisk startedOften(SimulatedNode node, Copy copy, SplittableRandom random) {
+        SimulatedDisk disk = copy.disk.copy();
+        IsolatedNode isolated = new IsolatedNode(swarm, node.clock(), random);
+        try {
+            long token = 0;
+            long life = copy.life;
+            long position = 0;
+            long original = ((Hello.Member)
+                            HelloCodec.decode(node.transport().receiver().hello(0)))
+                    .position();
+            while (life <= node.bootCount() || (position <= original && life < copy.life + STARTS_MAX)) {
+                Hello.Member hello = (Hello.Member) HelloCodec.decode(isolated.start(
+                        node.id(), node.foundingRecord(), node.upgrades(), disk, new IsolatedNode.AnyState()));
+                life = hello.bootCount();
+                position = hello.position();
+                token = Objects.requireNonNull(hello.restartPoint()).token();
+            }
+            inflated.put(node.id(), new Inflated(copy.life, life + 1, token));
+            simulation.observer().hit(Situation.OLD_COPY_STARTED_OFTEN);
+            return disk;
+        } catch (IOException e) {
+            throw new AssertionError("recovery: a copy of the disk of node " + node.id() + " does not start", e);
+        }
+    }
+
+    private void replace(SimulatedNode node, Impostor impostor, SimulatedDisk disk) {
+        simulation.observer().world(() -> "node " + node.id() + " comes back: " + impostor);
+        simulation.crash(node, true);
+        node.becomes(impostor, disk);
+        simulation.restartLater(node);
+    }
+
+    private void beside(SimulatedNode node, Impostor impostor, SimulatedDisk disk, SplittableRandom random) {
+        simulation.observer().world(() -> "another node " + node.id() + " comes: " + impostor);
+        SimulatedNode twin = node.twin(random.split());
+        twin.becomes(impostor, disk);
+        twins.add(twin);
+        simulation.restartLater(twin);
+    }
+
+    // ---- contact with peers ----
+
+    /**
+     * Checks two nodes that have admitted each other.
+     *
+     * @return whether one of them is an impostor that had to be stopped
+     */
+    boolean haveMet(SimulatedNode one, SimulatedNode other) {
+        boolean oneLeft = checkAdmitted(one, other);
+        boolean otherLeft = checkAdmitted(other, one);
+        return oneLeft || otherLeft;
+    }
+
+    private boolean checkAdmitted(SimulatedNode node, SimulatedNode by) {
+        Impostor impostor = node.impostor();
+        if (impostor == null) {
+            return false;
+        }
+        check(
+                by.impostor() != null || !mustDetect(by, node),
+                () -> "identity: node " + by.id() + " admits node " + node.id() + ", " + impostor + " with boot count "
+                        + node.bootCount() + ", although it has recorded "
+                        + by.facts().peerStorageRecord(node.id()));
+        if (impostor == Impostor.WIPED) {
+            return false; // a peer that never met the node may admit it, but it never votes
+        }
+        node.leave();
+        if (impostor.isTwin()) {
+            simulation.node(node.id()).leave(); // peers may now mistake the original for the copy
+        }
+        return true;
+    }
+
+    private boolean mustDetect(SimulatedNode other, SimulatedNode node) {
+        PeerStorageRecord known = other.facts().peerStorageRecord(node.id());
+        Impostor impostor = node.impostor();
+        if (known == null || impostor == null || !isNamed(node, other.replica().register())) {
+            return false;
+        }
+        Inflated copy = inflated.get(node.id());
+        if (copy != null && !impostor.isEmpty()) {
+            return node.bootCount() == copy.firstContact
+                    && copy.life + 1 < known.bootCount()
+                    && known.bootCount() < copy.firstContact
+                    && known.restartToken() != copy.token;
+        }
+        // A peer that never met the node may pin the wiped disk and later meet it again.
+        return impostor.isEmpty() ? known.storageId() != node.storageId() : node.bootCount() < known.bootCount();
+    }
+
+    // ---- healing ----
+
+    /** Starts the impostors that were not refused yet, if any of the given nodes must refuse them. */
+    void restartImpostors(List<SimulatedNode> back) {
+        for (SimulatedNode node : all()) {
+            if (node.impostor() != null) {
+                node.awake();
+                boolean known = node.isUp()
+                        && back.stream().anyMatch(other -> other.id() != node.id() && mustDetect(other, node));
+                if (!known) {
+                    node.leave();
+                }
+            }
+        }
+    }
+
+    boolean areGone() {
+        return all().stream().allMatch(node -> node.impostor() == null || node.isGone());
+    }
+
+    private List<SimulatedNode> all() {
+        List<SimulatedNode> all = new ArrayList<>(simulation.nodes());
+        all.addAll(twins);
+        return all;
+    }
+}

@@ -1,0 +1,45 @@
+package dev.multipaxos.testkit.sim;
+
+import static dev.multipaxos.testkit.sim.Checks.check;
+
+import dev.multipaxos.core.Ballot;
+
+/** Tracks the ballots that a node leads with, and checks the invariants of leaders. */
+final class LeaderInvariants {
+
+    private Ballot ballot = Ballot.ZERO;
+
+    /** {@return the last ballot that the node was seen to lead with} */
+    Ballot ballot() {
+        return ballot;
+    }
+
+    /** Records that the node is leader, and returns whether its ballot has changed. */
+    boolean notice(SimulatedNode node, Ballot now) {
+        if (now.equals(ballot)) {
+            return false;
+        }
+        Ballot before = ballot;
+        check(
+                before.isBelow(now),
+                () -> "a ballot is never used again: " + node + " leads with " + now + " after " + before);
+        ballot = now;
+        return true;
+    }
+
+    /**
+     * Checks that no node leads with a higher ballot while another holds a lease. The exception is a leader elected by
+     * a configuration that the lease holder knows to be superseded. Until the new configuration also elects it, that
+     * leader can only choose values that are already chosen.
+     */
+    static void mustNotLeadBesides(SimulatedNode node, SimulatedNode holder) {
+        check(
+                !node.isLeader()
+                        || !holder.holdsLease()
+                        || !holder.replica().ballot().isBelow(node.replica().ballot())
+                        || !node.electing().equals(holder.electing()),
+                () -> "leases: " + holder + ", holds one with ballot "
+                        + holder.replica().ballot() + ", but " + node + " leads with ballot "
+                        + node.replica().ballot());
+    }
+}

@@ -1,0 +1,160 @@
+package dev.multipaxos.testkit.sim;
+
+import java.util.Arrays;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The fields of the library that may be non-zero or non-empty in an idle node, and that {@link LeakCheck} therefore
+ * ignores. Times and log positions never return to zero, so fields with such a name suffix need not be listed.
+ */
+final class LeakCheckExclusions {
+
+    private static final Set<String> ENDINGS = Set.of("Nanos", "Millis", "Until", "UpTo", "Slot", "Position", "Id");
+
+    private static final String FIELDS = """
+            # positions and progress in the log and in the journal
+            core.Compaction owedFrom
+            core.Learner executed handedOut
+            core.Proposer resendBelow slotIn
+            core.ReadBarrier begun
+            core.Members *
+            core.Recovery complete covered reportedSlots top unknown
+            runtime.group.EventLoop reportedExecuted
+            runtime.loop.ApplyStallDetector executed
+            runtime.execution.Applier executed installed
+            runtime.journal.JournalWriter appended durable position restatedFrom
+            runtime.loop.Driver appended durable syncing
+            runtime.session.Sessions lastPlace slot
+            runtime.snapshot.JournalHold lowest marks
+            runtime.snapshot.JournalTrim snapshotSlot damagedEnd snapshotBytes stored
+            runtime.snapshot.SnapshotReceiver executed
+            runtime.snapshot.SnapshotRetry offered
+            session.ClientSession floor id next
+            storage.format.GroupIndex *
+            storage.journal.Journal *
+            storage.format.BatchSummary *
+            storage.format.SlotIndex *
+            storage.journal.Trimmer keepBytes
+            # threads, sizes, and resources that are kept for reuse
+            PaxosNode$Builder *
+            runtime.group.NodeThreads applications jobs
+            transport.netty.client.Callbacks createdThreads
+            transport.netty.io.EventLoops started
+            transport.netty.io.FrameDecoder bodyBytesMax
+            transport.netty.NettyTransport frameBytesMax
+            transport.netty.io.WriteQueue lastTurnBytes
+            runtime.calls.ClientOutcomes lastSession spares
+            storage.journal.Batch chunks
+            storage.snapshot.FileSnapshots all
+            storage.journal.JournalReader files
+            storage.directory.DiskReserve size smallFileBytes
+            storage.directory.SpaceGauge *
+            storage.directory.SegmentPreallocator *
+            # the scrubber, which reads the disk continuously
+            storage.verify.Scrubber *
+            storage.format.SegmentScan *
+            storage.verify.SegmentScrub *
+            storage.verify.SnapshotScrub *
+            storage.io.ReadBuffer *
+            # failures since the last success
+            runtime.calls.PendingProposals openings
+            runtime.snapshot.Repair failures pause
+            runtime.snapshot.SnapshotReceiver failures
+            runtime.snapshot.SnapshotRetry failures
+            transport.netty.server.RateLimitedWarnings said unsaid
+            transport.netty.server.PeerLink failures
+            # clocks and countdowns
+            core.Compaction countdown
+            core.Election *
+            core.Fetch *
+            core.Lease grantMax grantee now
+            runtime.journal.JournalMetadata leaseNanosMax
+            runtime.calls.PendingProposals earliestDeadline
+            core.QuorumReads begun
+            runtime.calls.ClientOutcomes answeredUpTo slot
+            runtime.calls.LastReadIndex askedNanos ever slot
+            runtime.calls.PendingReads lastToken
+            runtime.calls.ProposalOutcomes answeredUpTo slot
+            runtime.journal.SyncLatency *
+            runtime.loop.LogClock *
+            runtime.loop.OutageDetector *
+            runtime.loop.SessionGrace outageEndNanos pending
+            runtime.snapshot.Throttle tokens
+            # known peers and the state that they reported
+            core.Configuration sets
+            runtime.leadership.Leadership leader
+            runtime.group.PeerMessageDispatcher sender
+            runtime.group.NodeRuntime port
+            runtime.calls.ClientQueries members
+            runtime.calls.ClientService members publishedMembers
+            runtime.journal.JournalMetadata installed pinned
+            runtime.membership.MembershipMonitor *
+            runtime.group.NodeRuntime changes
+            runtime.leadership.LeaderPriority *
+            runtime.startup.SeedCheck foreign seeds soleMemberTop
+            runtime.membership.SeedSearch left seeds turn
+            runtime.journal.JournalMetadata contacts
+            runtime.peer.AddressBook *
+            runtime.peer.BootstrapBarrier agreed silent
+            runtime.peer.Handshake lagging storages
+            runtime.peer.KnownStorage *
+            runtime.peer.PeerGate connected
+            runtime.peer.FeatureLevelUpgrade others
+            runtime.snapshot.SnapshotReceiver avoided offers
+            runtime.snapshot.SnapshotSender lastServed
+            transport.netty.server.InboundConnections lastClient open peers
+            transport.netty.connection.Connection silentIntervals waitingProgress
+            transport.netty.NettyTransport peers
+            transport.netty.client.ServerLink cluster node
+            transport.netty.client.Servers known leadersInTurn seeds failures turn
+            # cumulative counters
+            runtime.calls.Callbacks taken
+            transport.netty.client.Callbacks taken
+            transport.netty.client.CommandCalls openingFrame
+            runtime.group.PeerMessageDispatcher refused
+            runtime.group.KeyRotationRequests token
+            runtime.snapshot.SnapshotJob writes
+            runtime.loop.Mailbox draining dropped shares
+            runtime.loop.Mailbox$Share draining
+            runtime.execution.Applier waitingMax
+            # data that offline or lagging members may still request
+            core.ReplicatedLog *
+            runtime.snapshot.SnapshotSender sendings
+            runtime.snapshot.SnapshotSender$Sending sent
+            runtime.divergence.DivergenceDetector agreed rounds
+            runtime.divergence.DivergenceDetector$Round *
+            # the current digest interval of the log
+            runtime.execution.DigestAccumulator *
+            # sessions, which expire by log time
+            runtime.execution.Execution answerBytes sessionCount
+            runtime.session.Session *
+            runtime.session.Sessions answerBytes
+            runtime.session.SessionsByUse places size
+            """;
+
+    private static final Set<String> NAMES = FIELDS.lines()
+            .filter(line -> !line.startsWith("#"))
+            .flatMap(LeakCheckExclusions::namesIn)
+            .collect(Collectors.toSet());
+
+    private LeakCheckExclusions() {}
+
+    private static Stream<String> namesIn(String line) {
+        String[] words = line.split(" ", -1);
+        return Arrays.stream(words, 1, words.length).map(field -> words[0] + " " + field);
+    }
+
+    /**
+     * Returns whether a field may be non-zero or non-empty in an idle node.
+     *
+     * @param type the name of the declaring class, without the common package prefix
+     * @param field the name of the field
+     */
+    static boolean may(String type, String field) {
+        return ENDINGS.stream().anyMatch(field::endsWith)
+                || NAMES.contains(type + " " + field)
+                || NAMES.contains(type + " *");
+    }
+}

@@ -1,0 +1,94 @@
+package dev.multipaxos.testkit.sim;
+
+import static dev.multipaxos.testkit.sim.Checks.check;
+
+import dev.multipaxos.core.Value;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.stored.SnapshotPart;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks feature levels: the versions that the nodes run, the levels that the log records as supported by all members,
+ * and how each node applies them.
+ */
+final class ObservedLevels {
+
+    private final int nodes;
+    private final Observer observer;
+    private final Map<Integer, FeatureLevels> own =
+            // The levels that each node supports, or supported in its last incarnation. They never decrease.
+            new HashMap<>();
+    private final List<FeatureLevels> levelsAfter = new ArrayList<>(); // the levels after each slot, from slot 0
+
+    /** Starts with the levels that are needed to read the bootstrap configuration. */
+    ObservedLevels(int nodes, FeatureLevels founded, Observer observer) {
+        this.nodes = nodes;
+        this.observer = observer;
+        levelsAfter.add(founded);
+    }
+
+    /** Records the levels that a starting node supports. */
+    void starts(int node, FeatureLevels levels) {
+        own.put(node, levels);
+    }
+
+    /** Checks a newly proposed value. If it raises the levels, all nodes must support the new levels. */
+    void proposed(Value value) {
+        FeatureLevels raised = value instanceof Value.Batch batch ? FeatureLevels.raisedBy(batch.commands()) : null;
+        if (raised != null) {
+            check(
+                    own.size() == nodes && own.values().stream().allMatch(levels -> levels.covers(raised)),
+                    () -> "versions: a proposal records that every member supports " + raised
+                            + ", but the members support " + own);
+        }
+    }
+
+    private static @Nullable FeatureLevels raisedBy(Value value) {
+        if (value instanceof Value.Reconfigure change) {
+            return FeatureLevels.of(change.members());
+        } else if (value instanceof Value.Settled) {
+            return FeatureLevels.MEMBERS;
+        }
+        return value instanceof Value.Batch batch ? FeatureLevels.raisedBy(batch.commands()) : null;
+    }
+
+    /** Records the next chosen slot. */
+    void chosen(long slot, Value value) {
+        FeatureLevels before = levelsAfter.get((int) slot - 1);
+        FeatureLevels raised = raisedBy(value);
+        levelsAfter.add(raised == null ? before : before.raisedTo(raised));
+        if (raised != null) {
+            observer.hit(Situation.LEVELS_RAISED);
+        }
+    }
+
+    /** Checks the cluster version that a state machine is given when it runs a command. */
+    void runs(int node, long slot, int version) {
+        int due = levelsAfter.get((int) slot).version();
+        check(
+                version == due,
+                () -> "versions: node " + node + " executes slot " + slot + " at version " + version + "; expected "
+                        + due);
+        check(
+                version <= own.getOrDefault(node, FeatureLevels.NONE).version(),
+                () -> "versions: node " + node + ", which supports " + own.get(node) + ", executes slot " + slot
+                        + ", which may need version " + version);
+    }
+
+    /**
+     * {@return whether timers and session-end events are enabled in a slot, which an earlier slot must have recorded}
+     */
+    boolean hadEvents(long slot) {
+        return levelsAfter.get((int) slot - 1).covers(FeatureLevels.EVENTS);
+    }
+
+    /** Checks that a snapshot records the levels in effect after its slot. */
+    void checkSnapshot(String subject, SnapshotPart.Header header) {
+        FeatureLevels due = levelsAfter.get((int) header.slot());
+        check(header.levels().equals(due), () -> "snapshots: " + subject + " " + header + "; expected levels " + due);
+    }
+}

@@ -1,0 +1,99 @@
+package dev.multipaxos.tools;
+
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.operator.ClusterSurvey;
+import dev.multipaxos.transport.netty.MemberList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The status of each member. Members are contacted at their own addresses and also at the addresses that the user
+ * specified, in case this machine reaches them through a tunnel.
+ *
+ * @param list the membership
+ * @param answers the result for each member, by id
+ */
+record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
+
+    /**
+     * The result for one member.
+     *
+     * @param address the address at which the member responded, or was expected to respond
+     * @param status the member's status; null if it did not respond
+     * @param trouble the reason why there is no status; empty if there is a status
+     */
+    record Answer(String address, @Nullable NodeStatus status, String trouble) {}
+
+    static ClusterStatusProbe of(ClusterSurvey found) {
+        SortedMap<Integer, Answer> answers = new TreeMap<>();
+        for (ClusterSurvey.Entry member : found.members()) {
+            answers.put(member.id(), new Answer(member.reachedAt(), member.status(), member.failure()));
+        }
+        return new ClusterStatusProbe(listOf(found), answers);
+    }
+
+    static MemberList listOf(ClusterSurvey found) {
+        return new MemberList(
+                found.members().stream().map(ClusterSurvey.Entry::id).collect(Collectors.toSet()),
+                found.members().stream()
+                        .filter(member -> !member.address().isEmpty())
+                        .collect(Collectors.toMap(ClusterSurvey.Entry::id, ClusterSurvey.Entry::address)),
+                found.leader(),
+                found.settled());
+    }
+
+    /** {@return the statuses of the members that responded} */
+    List<NodeStatus> statuses() {
+        return answers.values().stream()
+                .flatMap(answer -> Stream.ofNullable(answer.status()))
+                .toList();
+    }
+
+    /** {@return whether every member responds, is ready, is not rebuilding, and can reach all other members} */
+    boolean isHealthy() {
+        return answers.values().stream()
+                .map(Answer::status)
+                .allMatch(status -> status != null
+                        && status.health().isReady()
+                        && !status.log().rebuilding()
+                        && unreached(status).isEmpty());
+    }
+
+    /** {@return the other members that this member cannot reach} */
+    Set<Integer> unreached(NodeStatus status) {
+        Set<Integer> unreached = new TreeSet<>(list.members());
+        unreached.remove(status.node());
+        unreached.removeAll(Set.copyOf(status.peers().connected()));
+        return unreached;
+    }
+
+    /** {@return the result for a member} Throws {@link CommandFailed} if no member has this id. */
+    Answer answer(int member) {
+        Answer answer = answers.get(member);
+        if (answer == null) {
+            throw new CommandFailed(
+                    CommandFailed.FAILED, "node " + member + " is not a member; the members are " + list.members());
+        }
+        return answer;
+    }
+
+    /**
+     * {@return the address at which a member responded} Throws {@link CommandFailed} if the member did not respond or
+     * no member has this id.
+     */
+    String reached(int member) {
+        Answer answer = answer(member);
+        if (answer.status() == null) {
+            throw new CommandFailed(
+                    CommandFailed.UNAVAILABLE,
+                    "member " + member + " at " + answer.address() + " does not respond: " + answer.trouble());
+        }
+        return answer.address();
+    }
+}

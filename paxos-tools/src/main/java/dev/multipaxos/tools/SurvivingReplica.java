@@ -1,0 +1,189 @@
+package dev.multipaxos.tools;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.SlotRanges;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.storage.StorageKeys;
+import dev.multipaxos.storage.disk.FileSystemDisk;
+import dev.multipaxos.storage.inspect.DirectoryVisitor;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.RecordCodec;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Scans the directory of a surviving member without modifying it. */
+final class SurvivingReplica implements DirectoryVisitor {
+    private final Path directory;
+    private int node;
+    private long cluster;
+    private @Nullable BootstrapConfig founding;
+    private long chosenUpTo;
+    private long votedUpTo;
+    private Ballot lastVote = Ballot.ZERO;
+    private long lastMillis;
+    private int damaged;
+    private long storageId;
+    private long snapshotSlot;
+    private SlotRanges readable = SlotRanges.EMPTY;
+    private final Map<Integer, Long> peers = new HashMap<>(); // The pinned storage id of each peer.
+
+    private SurvivingReplica(Path directory) {
+        this.directory = directory;
+    }
+
+    static SurvivingReplica in(Path directory, @Nullable StorageKeys keys) throws IOException {
+        FileSystemDisk disk = new FileSystemDisk(directory);
+        if (FileStorage.isInUse(disk)) {
+            throw new CommandFailed(CommandFailed.USAGE, directory + " is in use by a node: stop the node first");
+        }
+        SurvivingReplica survivingReplica = new SurvivingReplica(directory);
+        boolean isStorage = keys == null
+                ? FileStorage.inspect(disk, survivingReplica)
+                : FileStorage.inspect(disk, keys, survivingReplica);
+        if (!isStorage || survivingReplica.founding == null) {
+            throw new CommandFailed(CommandFailed.USAGE, directory + " is not a storage directory");
+        }
+        return survivingReplica;
+    }
+
+    @Override
+    public void identity(int id, long storage, Bytes foundingRecord) {
+        storageId = storage;
+        node = id;
+        cluster = BootstrapConfigCodec.clusterId(foundingRecord);
+        try {
+            founding = BootstrapConfigCodec.decode(foundingRecord);
+        } catch (WireException e) {
+            damaged++;
+        }
+        if (founding != null && founding.group() == BootstrapConfig.CATALOG) {
+            throw new CommandFailed(
+                    CommandFailed.USAGE,
+                    directory + " belongs to a PaxosHost: only the directory of a PaxosNode can be recovered");
+        }
+    }
+
+    @Override
+    public void record(String file, long offset, int group, int kind, long slotFrom, long slotTo, Bytes body) {
+        try {
+            if (RecordCodec.isRuntimes(kind)) {
+                if (RecordCodec.decodeRuntimes(kind, body) instanceof PeerStorageRecord peer
+                        && (peer.cluster() == 0 || peer.cluster() == cluster)) {
+                    peers.put(peer.node(), peer.storageId());
+                }
+                return;
+            }
+            Record record = RecordCodec.decode(kind, body);
+            if (record instanceof Record.Accepted vote) {
+                lastVote = lastVote.max(vote.ballot());
+                saw(vote.slot(), vote.value());
+            } else if (record instanceof Record.Chosen choice) {
+                saw(choice.slot(), choice.value());
+            } else if (record instanceof Record.ChosenUpTo prefix) {
+                chosenUpTo = Math.max(chosenUpTo, prefix.slot());
+            }
+        } catch (WireException e) {
+            damaged++;
+        }
+    }
+
+    @Override
+    public void encryptedRecord(
+            String file, long offset, int group, int kind, long slotFrom, long slotTo, int bodyBytes, String keyId) {
+        throw new CommandFailed(
+                CommandFailed.USAGE,
+                directory + " is encrypted with key '" + keyId + "': specify the key file with --keys");
+    }
+
+    private void saw(long slot, Value value) {
+        votedUpTo = Math.max(votedUpTo, slot);
+        readable = readable.with(slot, slot);
+        lastMillis = value instanceof Value.Batch batch ? Math.max(lastMillis, batch.stampMillis()) : lastMillis;
+    }
+
+    @Override
+    public void snapshot(String file, int group, long slot, long bytes) {
+        snapshotSlot = Math.max(snapshotSlot, slot);
+        chosenUpTo = Math.max(chosenUpTo, slot);
+    }
+
+    @Override
+    public void damage(String file, long offset, String what) {
+        damaged++;
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    int node() {
+        return node;
+    }
+
+    /**
+     * {@return whether the two cannot be members of one cluster} Clusters that were bootstrapped with the same
+     * configuration differ in their storage ids.
+     */
+    boolean isOfOtherClusterThan(SurvivingReplica other) {
+        return cluster != other.cluster
+                || peers.getOrDefault(other.node, other.storageId) != other.storageId
+                || other.peers.getOrDefault(node, storageId) != storageId;
+    }
+
+    /** {@return the last slot before the first gap caused by corruption} */
+    private long restorableUpTo() {
+        long slot = damaged == 0 ? end() : snapshotSlot;
+        while (readable.containsAll(slot + 1, slot + 1)) {
+            slot++;
+        }
+        return slot;
+    }
+
+    /** {@return the highest slot that this member has accepted or knows to be chosen} */
+    long end() {
+        return Math.max(chosenUpTo, votedUpTo);
+    }
+
+    long chosenUpTo() {
+        return chosenUpTo;
+    }
+
+    Instant time() {
+        return Instant.ofEpochMilli(lastMillis);
+    }
+
+    int damaged() {
+        return damaged;
+    }
+
+    /**
+     * {@return whether this member is the better source for recovery} A member wins if its chosen prefix covers all
+     * slots that the other has seen. Otherwise the votes at the higher ballot win, because that ballot's leader has
+     * proposed again every value that may have been chosen earlier.
+     */
+    boolean isBetterThan(SurvivingReplica other) {
+        long restorable = restorableUpTo();
+        long othersRestorable = other.restorableUpTo();
+        if (restorable != othersRestorable && (restorable < end() || othersRestorable < other.end())) {
+            return restorable > othersRestorable;
+        } else if (damaged != other.damaged && end() == other.end() && lastVote.equals(other.lastVote)) {
+            return damaged < other.damaged;
+        } else if (chosenUpTo >= other.end()) {
+            return end() > other.end() || chosenUpTo > other.chosenUpTo;
+        } else if (other.chosenUpTo >= end()) {
+            return false;
+        }
+        int byBallot = lastVote.compareTo(other.lastVote);
+        return byBallot != 0 ? byBallot > 0 : end() > other.end();
+    }
+}

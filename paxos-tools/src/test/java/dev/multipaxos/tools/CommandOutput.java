@@ -1,0 +1,28 @@
+package dev.multipaxos.tools;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+
+/**
+ * The result of a command.
+ *
+ * @param code the exit code
+ * @param out the standard output, which has the results
+ * @param err the standard error, which has errors and progress messages
+ */
+record CommandOutput(int code, String out, String err) {
+
+    static CommandOutput run(Program program, String... arguments) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int code = Program.commandLine(program)
+                .setOut(new PrintWriter(out, true))
+                .setErr(new PrintWriter(err, true))
+                .execute(arguments);
+        return new CommandOutput(code, out.toString(), err.toString());
+    }
+
+    static CommandOutput paxos(String... arguments) {
+        return run(new Paxos(), arguments);
+    }
+}

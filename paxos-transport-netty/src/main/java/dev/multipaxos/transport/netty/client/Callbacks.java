@@ -1,0 +1,197 @@
+package dev.multipaxos.transport.netty.client;
+
+import io.netty.channel.EventLoop;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Completes the futures of a client's calls, which runs the application's callbacks. The event loop does this itself,
+ * because a handoff to another thread would cost more than all the other work. While it runs callbacks, other threads
+ * may access the calls. A watchdog thread handles a callback that blocks: it fails the calls whose deadline passes, and
+ * starts another thread to run the remaining callbacks ({@code docs/decisions/0031}).
+ */
+public final class Callbacks {
+    private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
+
+    /** A finished call whose future has yet to be completed. */
+    interface Ended {
+        /** Completes the call's future, which runs the callbacks chained to it. */
+        void completeFuture();
+    }
+
+    private static final long WATCHDOG_INTERVAL_NANOS = 20_000_000;
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final EventLoop loop;
+    private final BooleanSupplier anyOpen;
+    private final Runnable expire;
+
+    /** Guards the client's calls. The event loop holds this lock except while it runs callbacks. */
+    private final ReentrantLock calls = new ReentrantLock();
+
+    private final Queue<Ended> ended = new ConcurrentLinkedQueue<>();
+    private final AtomicLong taken = new AtomicLong();
+    private final AtomicBoolean watched = new AtomicBoolean();
+    private final ThreadPoolExecutor threads;
+    private final List<Thread> createdThreads = new CopyOnWriteArrayList<>(); // the threads created for that pool
+    private volatile @Nullable Thread loopThread;
+    private volatile boolean finished;
+
+    /**
+     * Creates an instance with no pending callbacks.
+     * @param loop the client's event loop
+     * @param anyOpen returns whether any call is pending; may be called from any thread
+     * @param expire fails the calls whose deadline has passed; called with the {@code calls} lock held
+     */
+    public Callbacks(EventLoop loop, BooleanSupplier anyOpen, Runnable expire) {
+        this.loop = loop;
+        this.anyOpen = anyOpen;
+        this.expire = expire;
+        this.threads = new ThreadPoolExecutor(
+                0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), this::thread);
+    }
+
+    private Thread thread(Runnable work) {
+        Thread thread = new Thread(work, "paxos-client-callbacks");
+        thread.setDaemon(true);
+        createdThreads.removeIf(other -> other.getState() == Thread.State.TERMINATED);
+        createdThreads.add(thread);
+        return thread;
+    }
+
+    public EventLoop loop() {
+        return loop;
+    }
+
+    /** {@return whether the calling thread is one that runs callbacks} */
+    boolean isOnThread() {
+        return loop.inEventLoop() || createdThreads.contains(Thread.currentThread());
+    }
+
+    /** Acquires the {@code calls} lock for the event loop. This must be the loop's first action. */
+    public void begin() {
+        calls.lock();
+        loopThread = Thread.currentThread();
+    }
+
+    /** Queues a finished call. The caller must hold the {@code calls} lock. */
+    void add(Ended call) {
+        ended.add(call);
+    }
+
+    /**
+     * Runs the callbacks of the finished calls. This must be the last action of an event loop task, because other
+     * threads may change the pending calls in the meantime.
+     */
+    public void run() {
+        if (!ended.isEmpty()) {
+            calls.unlock();
+            try {
+                serve();
+            } finally {
+                calls.lock();
+            }
+        }
+    }
+
+    /** Runs the queued callbacks on the current thread, possibly concurrently with the event loop. */
+    public void serve() {
+        boolean interrupted = Thread.interrupted(); // the thread that closes the client keeps its own flag
+        for (Ended call = ended.poll(); call != null; call = ended.poll()) {
+            taken.lazySet(taken.get() + 1); // A lost update is harmless, because the watchdog only checks for a change.
+            try {
+                call.completeFuture();
+            } catch (Throwable thrown) { // for example from a codec
+                LOG.warn("a callback threw", thrown);
+            }
+            Thread.interrupted(); // a flag that one callback leaves set must not fail the next one
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Starts the watchdog, which enforces the deadlines of pending calls even if the event loop is blocked. May be
+     * called from any thread.
+     */
+    void watch() {
+        if (!watched.get() && watched.compareAndSet(false, true) && !tryExecute(this::runWatchdog)) {
+            watched.set(false);
+        }
+    }
+
+    /** {@return whether a thread accepted the task} The machine may be unable to create another thread. */
+    private boolean tryExecute(Runnable work) {
+        try {
+            threads.execute(work);
+            return true;
+        } catch (OutOfMemoryError e) {
+            LOG.warn("no thread could be started for callbacks: {}", e.getMessage());
+            return false;
+        }
+    }
+
+    private void runWatchdog() {
+        long openNanos = System.nanoTime();
+        while (System.nanoTime() - openNanos < IDLE_NANOS && !finished) {
+            long before = taken.get();
+            LockSupport.parkNanos(this, WATCHDOG_INTERVAL_NANOS);
+            endInPlaceOfLoop(expire);
+            if (taken.get() == before && !ended.isEmpty()) {
+                tryExecute(this::serve);
+            }
+            if (anyOpen.getAsBoolean()) {
+                openNanos = System.nanoTime();
+            }
+        }
+        watched.set(false);
+        if (anyOpen.getAsBoolean() && !finished) {
+            watch();
+        }
+    }
+
+    /**
+     * Runs a task that fails calls, but only if the event loop is in a callback; otherwise the loop fails them itself.
+     * Must not be called from the event loop.
+     */
+    void endInPlaceOfLoop(Runnable end) {
+        if (calls.tryLock()) {
+            try {
+                end.run();
+            } finally {
+                calls.unlock();
+            }
+        }
+    }
+
+    /**
+     * Waits for the event loop and the callback threads to terminate. Must not be called from any of these threads.
+     * @param endLoop shuts down the event loop and waits for its termination
+     */
+    void close(Runnable endLoop) {
+        ClientShutdown end = new ClientShutdown();
+        Thread closing = new Thread(endLoop, "paxos-client-close"); // endLoop may never return
+        closing.setDaemon(true);
+        closing.start();
+        end.await(closing, Objects.requireNonNullElse(loopThread, closing));
+        finished = true;
+        threads.setKeepAliveTime(0, TimeUnit.SECONDS);
+        createdThreads.forEach(thread -> end.await(thread, thread));
+        serve();
+    }
+}

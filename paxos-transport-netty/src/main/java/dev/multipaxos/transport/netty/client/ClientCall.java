@@ -1,0 +1,201 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.Bookmark;
+import dev.multipaxos.Codec;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.session.NumberedCall;
+import dev.multipaxos.wire.Digest;
+import dev.multipaxos.wire.client.ReadTerms;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's call, which is also its future. A call ends exactly once, and later responses are ignored. All state
+ * except the future is guarded by the lock on the client's calls, which the event loop nearly always holds.
+ * @param <R> the result type
+ */
+public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callbacks.Ended {
+
+    /** The freshness that a query requires; null for a command. */
+    public final @Nullable ReadTerms terms;
+
+    private final @Nullable Bookmark bookmark;
+
+    /** For a watch, the digest of the last result; otherwise 0. */
+    final long known;
+
+    final Bytes payload;
+    final long deadlineNanos;
+    private final Codec<R> answers;
+    private final ClientRequestBudget budget;
+    private final Callbacks callbacks;
+
+    /** A command's sequence number in the session; 0 until one is assigned. */
+    private long sequence;
+    /** The id of the last frame that carried the call; 0 if that frame was refused. */
+    private long frame;
+    /** Whether the call is in flight. If not, it must be sent or resent. */
+    private boolean inFlight;
+    /** The number of submissions that were not refused. While it is 0, the call cannot take effect. */
+    private int submissions;
+
+    private int tries;
+
+    private long sentNanos;
+    private volatile boolean unwanted;
+    private boolean ended;
+    private @Nullable Bytes answer;
+    private @Nullable Throwable failure;
+
+    public ClientCall(
+            @Nullable ReadTerms terms,
+            @Nullable Bookmark bookmark,
+            long known,
+            Bytes payload,
+            long deadlineNanos,
+            Codec<R> answers,
+            ClientRequestBudget budget,
+            Callbacks callbacks) {
+        super(callbacks.loop());
+        this.terms = terms;
+        this.bookmark = bookmark;
+        this.known = known;
+        this.payload = payload;
+        this.deadlineNanos = deadlineNanos;
+        this.answers = answers;
+        this.budget = budget;
+        this.callbacks = callbacks;
+    }
+
+    public boolean isCommand() {
+        return terms == null;
+    }
+
+    /** Assigns the sequence number that deduplicates the command, however often it is sent. */
+    void numbered(long number) {
+        sequence = number;
+    }
+
+    /** Records that the call was sent. */
+    void markSent(long inFrame, long nowNanos) {
+        frame = inFrame;
+        inFlight = true;
+        submissions++;
+        tries++;
+        sentNanos = nowNanos;
+    }
+
+    /** Records that the last submission was refused and will never take effect. */
+    void refused() {
+        inFlight = false;
+        frame = 0;
+        submissions--;
+    }
+
+    /** Marks the call for resending after no response arrived. The last submission may still take effect. */
+    void lost() {
+        inFlight = false;
+    }
+
+    @Override
+    public long sequence() {
+        return sequence;
+    }
+
+    long frame() {
+        return frame;
+    }
+
+    boolean isInFlight() {
+        return inFlight;
+    }
+
+    public int submissions() {
+        return submissions;
+    }
+
+    /** A member has reported that a watched result is unchanged, so the next request is not a retry. */
+    void resetTries() {
+        tries = 0;
+    }
+
+    /** {@return the number of times the call was sent, including refused submissions} */
+    public int tries() {
+        return tries;
+    }
+
+    long sentNanos() {
+        return sentNanos;
+    }
+
+    /** Abandons the call, which then ends soon. May be called from any thread. */
+    void giveUp() {
+        unwanted = true;
+    }
+
+    /** {@return whether the call was abandoned or its deadline has passed} */
+    public boolean isOver(long nowNanos) {
+        return unwanted || nowNanos - deadlineNanos >= 0;
+    }
+
+    /** {@return the digest of the result} The call must have succeeded. */
+    long digest() {
+        return Digest.of(Objects.requireNonNull(answer));
+    }
+
+    /**
+     * Ends the call with a result.
+     * @param encoded the encoded result
+     * @param slot a member that has executed this slot has a state at least as new as the result; 0 if the server runs
+     *     an earlier version that does not report the slot
+     */
+    void succeed(Bytes encoded, long slot) {
+        if (!ended) {
+            if (bookmark != null) {
+                bookmark.raise(slot == 0 ? Long.MAX_VALUE : slot);
+            }
+            answer = encoded;
+            end();
+        }
+    }
+
+    public void fail(Throwable why) {
+        if (!ended) {
+            failure = why;
+            end();
+        }
+    }
+
+    private void end() {
+        ended = true;
+        callbacks.add(this);
+    }
+
+    /** The call counts against the client's limits until now, which bounds the queue of pending callbacks. */
+    @Override
+    public void completeFuture() {
+        budget.leave(payload.length());
+        Bytes encoded = answer;
+        if (encoded == null) {
+            completeExceptionally(Objects.requireNonNull(failure));
+            return;
+        }
+        R decoded;
+        try {
+            decoded = decode(encoded);
+            // The application's codec failed, for example on a missing class. Report it to the caller.
+        } catch (Throwable e) {
+            completeExceptionally(e);
+            return;
+        }
+        complete(decoded);
+    }
+
+    private R decode(Bytes encoded) {
+        try {
+            return answers.decode(encoded);
+        } finally {
+            Thread.interrupted(); // The codec may have left the flag set, which would fail the callback.
+        }
+    }
+}

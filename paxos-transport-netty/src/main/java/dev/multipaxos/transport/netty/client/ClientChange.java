@@ -1,0 +1,154 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.Members;
+import dev.multipaxos.MembershipChange;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.session.PendingChangeLeaders;
+import dev.multipaxos.wire.ChangeRequest;
+import dev.multipaxos.wire.ChangeStatus;
+import dev.multipaxos.wire.client.ClientMessage;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A client's pending request to change the membership. */
+public final class ClientChange extends MembersCall<Set<Integer>> implements MembershipChange {
+
+    private final Members.Request request;
+    private final long id;
+    private volatile Progress progress = new Progress(Stage.WAITING, 0, 0, "no member has responded yet");
+    private volatile boolean cancelled;
+
+    /** The membership version when the change was first requested, or -1 until a member has reported it. */
+    private long base = -1;
+    /** The leaders that may still propose the change. */
+    private final PendingChangeLeaders leaders;
+    /** Whether a leader has reported that it is proposing the change. */
+    private boolean proposed;
+
+    public ClientChange(
+            Members.Request request, long id, long deadlineNanos, ClientRequestBudget room, Callbacks callbacks) {
+        super(deadlineNanos, room, callbacks);
+        this.request = request;
+        this.id = id;
+        this.leaders = new PendingChangeLeaders(id);
+    }
+
+    @Override
+    public long id() {
+        return id;
+    }
+
+    @Override
+    public Progress progress() {
+        return progress;
+    }
+
+    @Override
+    public void cancel() {
+        cancelled = true;
+    }
+
+    @Override
+    @Nullable
+    ClientMessage nextRequest(int member) {
+        if (progress.stage() == Stage.SETTLED) {
+            return new ClientMessage.Describe(id); // fetch the resulting membership
+        } else if (base < 0) {
+            return null;
+        }
+        leaders.ask(member);
+        return new ClientMessage.ChangeMembers(new ChangeRequest(
+                id,
+                base,
+                request.removed(),
+                request.added(),
+                request.phase1(),
+                request.phase2(),
+                leaders.isWithdrawn(),
+                request.zones()));
+    }
+
+    @Override
+    void read(ClientMessage.Description report) {
+        if (base < 0) {
+            base = report.version();
+        }
+        if (report.isSettled(id)) {
+            progress = new Progress(Stage.SETTLED, 0, 0, "");
+            succeed(report.members());
+        }
+    }
+
+    @Override
+    void onProgress(int leader, ChangeStatus report) {
+        if (report.change() != id) {
+            return;
+        }
+        if (report.refused()) {
+            leaders.refused(leader);
+            endWithout(leaders.isWithdrawn() ? reason() : "the members were not changed: " + report.why());
+        } else if (report.slot() != 0) {
+            proposed = true;
+            Stage stage = report.settled() ? Stage.SETTLED : report.governs() ? Stage.GOVERNS : Stage.PROPOSED;
+            advance(new Progress(stage, 0, 0, ""));
+        } else if (report.node() == 0 && report.why().isEmpty()) {
+            proposed = true;
+            advance(new Progress(Stage.PROPOSED, 0, 0, ""));
+        } else {
+            Stage stage = report.slots() > 0 ? Stage.CATCHING_UP : Stage.WAITING;
+            advance(new Progress(stage, report.node(), report.slots(), report.why()));
+        }
+    }
+
+    @Override
+    void refused(int member) {
+        leaders.refused(member);
+    }
+
+    @Override
+    void recordWaitReason(int node, String why) {
+        advance(new Progress(Stage.WAITING, node, 0, why));
+    }
+
+    /** Updates the progress. After the change is proposed, a report from a lagging member cannot lower the stage. */
+    private void advance(Progress now) {
+        if (!proposed || now.stage().compareTo(progress.stage()) >= 0) {
+            progress = now;
+        }
+    }
+
+    @Override
+    public boolean endIfDue(long nowNanos, String lastError) {
+        if (!proposed && leaders.withdraw(cancelled, leftNanos(nowNanos)) && leaders.isOver(cancelled, nowNanos)) {
+            endWithout(reason());
+        }
+        return super.endIfDue(nowNanos, lastError);
+    }
+
+    @Override
+    void expire(String lastError) {
+        if (proposed) {
+            fail(new PaxosException.OutcomeUnknown(
+                    "the deadline passed while the membership change was in the log; the change continues"
+                            + leaders.again()));
+        } else {
+            endWithout(reason() + (base < 0 ? ". Last error: " + lastError : ""));
+        }
+    }
+
+    private void endWithout(String why) {
+        fail(
+                leaders.areNone()
+                        ? new PaxosException.NotExecuted(why)
+                        : new PaxosException.OutcomeUnknown(leaders.unknownOutcomeMessage(why)));
+    }
+
+    private String reason() {
+        return PendingChangeLeaders.reason(cancelled, progress.why());
+    }
+
+    @Override
+    public boolean mayTakeEffect() {
+        return proposed || !leaders.areNone();
+    }
+}

@@ -1,0 +1,57 @@
+package dev.multipaxos.transport.netty.client;
+
+import io.netty.channel.EventLoop;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The future of a client call, and of the stages chained to it. The client's event loop reads the responses, so
+ * blocking on this future from that thread fails immediately, with a message that explains the fix.
+ *
+ * @param <T> the result type
+ */
+public class ClientFuture<T> extends CompletableFuture<T> {
+
+    private final EventLoop loop;
+
+    ClientFuture(EventLoop loop) {
+        this.loop = loop;
+    }
+
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        return isDone() ? new CompletableFuture<>() : new ClientFuture<>(loop);
+    }
+
+    @Override
+    public @Nullable T join() {
+        checkWait();
+        return super.join();
+    }
+
+    @Override
+    public @Nullable T get() throws InterruptedException, ExecutionException {
+        checkWait();
+        return super.get();
+    }
+
+    @Override
+    public @Nullable T get(long timeout, TimeUnit unit)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        checkWait();
+        return super.get(timeout, unit);
+    }
+
+    private void checkWait() {
+        if (!isDone() && loop.inEventLoop()) {
+            throw new IllegalStateException(
+                    "waiting for a client call on " + Thread.currentThread().getName()
+                            + " would never end, because that thread reads the response. Chain the next step"
+                            + " (thenCompose, thenAccept), or wait on another thread (thenAcceptAsync,"
+                            + " whenCompleteAsync)");
+        }
+    }
+}

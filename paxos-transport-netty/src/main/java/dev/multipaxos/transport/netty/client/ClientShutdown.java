@@ -1,0 +1,85 @@
+package dev.multipaxos.transport.netty.client;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Waits for the threads of a closed client. The wait is bounded while a thread runs application code. It is skipped for
+ * a thread that has called {@link System#exit}, because that call waits for the thread that closes the client.
+ */
+final class ClientShutdown {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientShutdown.class);
+
+    private static final long POLL_MILLIS = 50;
+
+    /** A thread that has not started after this time never will, because the system lacked the resources for it. */
+    private static final long START_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final List<String> NOT_THE_APPLICATION =
+            List.of("java.", "jdk.", "sun.", "io.netty.", "dev.multipaxos.transport.netty.");
+
+    private long remainingNanos = TimeUnit.SECONDS.toNanos(10);
+
+    /**
+     * Waits until a thread has terminated.
+     *
+     * @param thread the thread to wait for
+     * @param called the thread that may be running application code and thereby blocking {@code thread}
+     */
+    void await(Thread thread, Thread called) {
+        boolean interrupted = false;
+        long begun = System.nanoTime();
+        long looked = begun;
+        while (thread.getState() != Thread.State.TERMINATED && !isExiting(called) && remainingNanos > 0) {
+            if (thread.getState() == Thread.State.NEW) {
+                if (System.nanoTime() - begun > START_NANOS) {
+                    break;
+                }
+                LockSupport.parkNanos(1_000_000);
+            }
+            try {
+                thread.join(POLL_MILLIS);
+            } catch (InterruptedException e) {
+                interrupted = true; // the interrupt status is restored at the end
+            }
+            long now = System.nanoTime();
+            StackTraceElement where = application(called);
+            if (where != null) {
+                remainingNanos -= now - looked;
+                if (remainingNanos <= 0) {
+                    LOG.warn(
+                            "closing the client without waiting any longer for its thread {}, which is in"
+                                    + " the application's code at {}",
+                            called.getName(),
+                            where);
+                }
+            }
+            looked = now;
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static boolean isExiting(Thread thread) {
+        for (StackTraceElement frame : thread.getStackTrace()) {
+            if (frame.getClassName().equals("java.lang.Shutdown")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static @Nullable StackTraceElement application(Thread thread) {
+        for (StackTraceElement frame : thread.getStackTrace()) {
+            if (NOT_THE_APPLICATION.stream().noneMatch(frame.getClassName()::startsWith)) {
+                return frame;
+            }
+        }
+        return null;
+    }
+}

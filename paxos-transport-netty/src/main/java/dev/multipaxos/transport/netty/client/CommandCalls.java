@@ -1,0 +1,437 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.Limits;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.client.ClientMessage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A client's pending commands, and the session that assigns their sequence numbers. A command waits until it has a
+ * number. It may then be sent any number of times with that number, and is executed at most once. Two commands never
+ * share a number, and a command gets a new number only if it never reached a slot with the old one.
+ *
+ * Owned by one event loop.
+ * @param <R> the result type
+ */
+public final class CommandCalls<R> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(CommandCalls.class);
+    private static final int RETRY_FACTOR_MAX = 16;
+
+    private final Route link;
+    private final SubmitFrames frames;
+    private final ArrayDeque<ClientCall<R>> waiting = new ArrayDeque<>();
+
+    private final ClientSession<ClientCall<R>> session = new ClientSession<>(Limits.SESSION_WINDOW);
+
+    /** Whether a numbered command is not in flight and must be resent. */
+    private boolean resend;
+
+    /** Whether a request to open a session is in flight. */
+    private boolean openingInFlight;
+
+    private long openingFrame;
+
+    /** Whether a keep-alive is waiting for its response. */
+    private boolean renewing;
+
+    /** The frame in which that keep-alive is in flight; 0 if it has to be sent. */
+    private long renewalFrame;
+
+    /** Describes the full disk if that was why the last frame was refused; otherwise empty. */
+    private String diskFull = "";
+
+    private @Nullable Runnable onSessionClosed;
+
+    public CommandCalls(Route link, SubmitFrames frames) {
+        this.link = link;
+        this.frames = frames;
+    }
+
+    public boolean isEmpty() {
+        return waiting.isEmpty() && session.floor() == session.next();
+    }
+
+    public void add(ClientCall<R> call) {
+        waiting.add(call);
+    }
+
+    /** Sends as many commands as possible. Returns false if the write queue could not accept all of them. */
+    public boolean send(long now) {
+        if (!session.isOpen()) {
+            return waiting.isEmpty() || openingInFlight || sendOpening(now);
+        }
+        if (renewing && renewalFrame == 0) {
+            renewalFrame = frames.id();
+            frames.add(new Command(Command.Kind.KEEP_ALIVE, session.id(), 0, session.floor(), Bytes.EMPTY));
+            session.recordSent(now);
+        }
+        if (resend) {
+            resend = false;
+            for (long sequence = session.floor(); sequence < session.next(); sequence++) {
+                ClientCall<R> call = session.find(sequence);
+                if (call != null && !call.isInFlight() && !send(call, now)) {
+                    return false;
+                }
+            }
+        }
+        while (session.hasCapacity() && !waiting.isEmpty()) {
+            ClientCall<R> call = waiting.remove();
+            call.numbered(session.next());
+            session.add(call);
+            if (!send(call, now)) {
+                return false;
+            }
+        }
+        return endFrame();
+    }
+
+    private boolean send(ClientCall<R> call, long now) {
+        if (frames.isFullFor(call.payload.length()) && !endFrame()) {
+            resend = true;
+            return false;
+        }
+        frames.add(new Command(Command.Kind.APPLY, session.id(), call.sequence(), session.floor(), call.payload));
+        call.markSent(frames.id(), now);
+        session.recordSent(now);
+        return true;
+    }
+
+    private boolean endFrame() {
+        long frame = frames.id();
+        if (frames.send()) {
+            return true;
+        }
+        refused(frame); // The write queue is full, so the frame was not sent. Retry later.
+        return false;
+    }
+
+    private boolean sendOpening(long now) {
+        openingFrame = frames.id();
+        frames.add(session.ask(CommandCalls::nonce, now));
+        openingInFlight = frames.send();
+        return openingInFlight;
+    }
+
+    private static long nonce() {
+        // The nonce is negative, so it cannot be mistaken for a session id, which is positive.
+        return ThreadLocalRandom.current().nextLong() | Long.MIN_VALUE;
+    }
+
+    public boolean hasSession() {
+        return session.isOpen();
+    }
+
+    /** {@return whether a session is open and has been idle for the given time} */
+    public boolean isSilent(long now, long idleNanos) {
+        return session.isOpen() && session.isSilent(now, idleNanos);
+    }
+
+    /** Makes {@link #send} send a keep-alive, and retry it like a command until the cluster has used the session. */
+    public void renew() {
+        renewing = session.isOpen();
+        renewalFrame = 0;
+    }
+
+    public boolean isRenewing() {
+        return renewing;
+    }
+
+    public void endRenewal() {
+        renewing = false;
+        renewalFrame = 0;
+    }
+
+    public void onResults(ClientMessage.Results results) {
+        boolean expired = false;
+        diskFull = "";
+        for (ClientMessage.Result result : results.results()) {
+            if (result.sequence() == 0) {
+                expired |= onSessionResult(result);
+            } else if (session.isOpen() && session.id() == result.session()) {
+                ClientCall<R> call = session.find(result.sequence());
+                if (call != null) {
+                    expired |= result.status() == ClientMessage.Status.SESSION_EXPIRED;
+                    onResult(call, result, results.slot());
+                }
+            }
+        }
+        if (expired) {
+            endSession();
+        }
+    }
+
+    private void onResult(ClientCall<R> call, ClientMessage.Result result, long slot) {
+        boolean onlyTry = call.submissions() <= 1;
+        switch (result.status()) {
+            case OK -> {
+                link.progress();
+                endRenewal();
+                session.remove(call);
+                call.succeed(result.payload(), slot);
+            }
+            case OVERLOADED -> {
+                if (onlyTry) {
+                    fail(
+                            call,
+                            new PaxosException.Overloaded(
+                                    "the leader is overloaded (Limits.pendingCalls, Limits.memoryBytes);"
+                                            + " the command was not executed, try again later"));
+                } else {
+                    call.refused(); // An earlier submission may still be executed, so only its result can end the call.
+                    resend = true;
+                    link.pause();
+                }
+            }
+            case OUTSIDE_WINDOW -> {
+                String tooFar = "sequence number " + call.sequence()
+                        + " is too far ahead of the session's oldest pending command";
+                fail(
+                        call,
+                        onlyTry
+                                ? new PaxosException.NotExecuted("the command was discarded: " + tooFar)
+                                : new PaxosException.OutcomeUnknown(
+                                        "one submission of the command was discarded, but another may be"
+                                                + " executed: " + tooFar));
+            }
+            case REFUSED -> {
+                String why = PeerText.oneLine(result.payload().toUtf8());
+                fail(
+                        call,
+                        onlyTry
+                                ? new PaxosException.NotExecuted("the command was refused: " + why)
+                                : new PaxosException.OutcomeUnknown(
+                                        "one submission of the command was refused, but another may be" + " executed: "
+                                                + why));
+            }
+            case SESSION_EXPIRED ->
+                fail(
+                        call,
+                        new PaxosException.SessionExpired(
+                                "session " + session.id() + " had expired when its command " + call.sequence()
+                                        + " was reached in the log",
+                                !onlyTry));
+            case ALREADY_ACKNOWLEDGED ->
+                fail(
+                        call,
+                        new PaxosException.OutcomeUnknown(
+                                "the command was executed, but its result is no longer available"));
+            case QUERY_FAILED ->
+                fail(
+                        call,
+                        new PaxosException.OutcomeUnknown(
+                                PeerText.oneLine(result.payload().toUtf8())));
+            case UNKNOWN -> {
+                call.lost();
+                resend = true;
+                link.pause();
+            }
+            case STOPPED -> {
+                call.lost();
+                resend = true;
+                link.leave("it has stopped");
+            }
+        }
+    }
+
+    private void fail(ClientCall<R> call, PaxosException why) {
+        session.remove(call);
+        call.fail(why);
+    }
+
+    /** {@return whether the result reports that the session has expired} */
+    private boolean onSessionResult(ClientMessage.Result result) {
+        if (session.isOpen() && session.id() == result.session()) {
+            if (onSessionClosed != null) {
+                onSessionClosed.run();
+                return false;
+            }
+            onRenewalResult(result.status());
+            return result.status() == ClientMessage.Status.SESSION_EXPIRED;
+        }
+        if (session.nonce() != 0 && session.nonce() == result.session()) {
+            openingInFlight = false;
+            if (result.status() == ClientMessage.Status.OK && result.payload().length() == Long.BYTES) {
+                link.progress();
+                session.opened(result.session(), result.payload().toByteBuffer().getLong());
+            } else if (result.status() == ClientMessage.Status.STOPPED) {
+                link.leave("it has stopped");
+            } else if (result.status() == ClientMessage.Status.REFUSED) {
+                String why = PeerText.oneLine(result.payload().toUtf8());
+                waiting.forEach(call -> call.fail(new PaxosException.NotExecuted("no session was opened: " + why)));
+                waiting.clear();
+            } else {
+                link.pause();
+            }
+        }
+        return false;
+    }
+
+    private void onRenewalResult(ClientMessage.Status status) {
+        if (!renewing) {
+            return;
+        }
+        switch (status) {
+            case OK, SESSION_EXPIRED -> {
+                endRenewal();
+                link.progress();
+            }
+            case OVERLOADED, UNKNOWN -> {
+                renewalFrame = 0;
+                link.pause();
+            }
+            case STOPPED -> link.leave("it has stopped");
+            // A retry would be refused too, so the next attempt waits for the keep-alive interval.
+            case REFUSED, OUTSIDE_WINDOW, ALREADY_ACKNOWLEDGED, QUERY_FAILED -> endRenewal();
+        }
+    }
+
+    /**
+     * Handles the session's expiry. Submitted commands fail, and commands that never reached a slot move to the next
+     * session.
+     */
+    private void endSession() {
+        resend = false;
+        endRenewal();
+        if (!session.isOpen()) {
+            return;
+        }
+        long ended = session.id();
+        LOG.info("session {} has expired; the next command will open a new one", ended);
+        List<ClientCall<R>> neverTaken = new ArrayList<>();
+        session.lost(call -> {
+            if (call.submissions() == 0) {
+                neverTaken.add(call);
+            } else {
+                call.fail(new PaxosException.SessionExpired(
+                        "session " + ended + " has expired, so the result of command " + call.sequence() + " is lost",
+                        true));
+            }
+        });
+        for (int i = neverTaken.size() - 1; i >= 0; i--) {
+            waiting.addFirst(neverTaken.get(i));
+        }
+    }
+
+    /**
+     * Handles a refused frame, none of whose commands took effect.
+     * @param full describes the full disk if that was the reason; otherwise empty
+     */
+    public void onRefused(long frame, String full) {
+        if (refused(frame)) {
+            diskFull = full;
+        }
+        if (openingInFlight && openingFrame == frame) {
+            openingInFlight = false;
+            diskFull = full;
+        }
+    }
+
+    /**
+     * {@return the exception for commands that were not accepted because of a full disk; null if no disk was reported
+     * full}
+     */
+    public @Nullable PaxosException refusal() {
+        return diskFull.isEmpty()
+                ? null
+                : new PaxosException.DiskFull(
+                        diskFull + ": no member accepted the command. Free space on that disk, or make a member with"
+                                + " free space reachable");
+    }
+
+    /** Fails with {@link #refusal} the commands that were never sent or were refused every time. */
+    public void failRefused() {
+        endRenewal();
+        removeIf(call -> {
+            PaxosException why = call.submissions() == 0 ? refusal() : null;
+            if (why != null) {
+                call.fail(why);
+            }
+            return why != null;
+        });
+    }
+
+    /** Marks the commands in a frame as refused, and returns whether there were any. */
+    private boolean refused(long frame) {
+        if (renewalFrame == frame) {
+            renewalFrame = 0;
+        }
+        boolean any = false;
+        for (long sequence = session.floor(); sequence < session.next(); sequence++) {
+            ClientCall<R> call = session.find(sequence);
+            if (call != null && call.frame() == frame) {
+                call.refused();
+                any = true;
+            }
+        }
+        resend |= any;
+        return any;
+    }
+
+    /** Marks all commands in flight for resending, because they may have been lost. */
+    public void onLost() {
+        openingInFlight = false;
+        renewalFrame = 0;
+        session.forEach(call -> {
+            call.lost();
+            resend = true;
+        });
+    }
+
+    /** Handles a disconnect. A pending request to close the session can no longer get a response. */
+    public void onDisconnected() {
+        onLost();
+        if (onSessionClosed != null) {
+            onSessionClosed.run();
+        }
+    }
+
+    /** Marks timed-out requests for resending. A request may have been lost even if others got responses. */
+    public void onTime(long now, long retryNanos) {
+        if (openingInFlight && session.isSilent(now, 2 * retryNanos)) {
+            openingInFlight = false;
+        }
+        session.forEach(call -> {
+            long timeout = Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, call.submissions());
+            if (call.isInFlight() && now - call.sentNanos() > timeout) {
+                call.lost();
+                resend = true;
+            }
+        });
+    }
+
+    /** Removes the calls for which the predicate returns true. The predicate must end those calls. */
+    public void removeIf(Predicate<ClientCall<R>> ends) {
+        waiting.removeIf(ends);
+        session.forEach(call -> {
+            if (ends.test(call)) {
+                session.remove(call);
+            }
+        });
+    }
+
+    /**
+     * Closes the session. Returns false if the request cannot be sent. Otherwise {@code done} runs when the server has
+     * responded, or when no response is possible.
+     */
+    public boolean closeSession(Runnable done) {
+        if (!session.isOpen() || !link.isConnected()) {
+            return false;
+        }
+        onSessionClosed = done;
+        frames.add(new Command(Command.Kind.CLOSE, session.id(), 0, session.floor(), Bytes.EMPTY));
+        return frames.send();
+    }
+}

@@ -1,0 +1,35 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.wire.InstanceId;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link InstanceId} of the cluster that a client has used. Session ids and slots repeat in a cluster that was
+ * bootstrapped again with the same configuration, so the client must not continue there. Shared by all connections of
+ * the client, and owned by its event loop.
+ */
+final class KnownInstance {
+
+    private long instanceId = InstanceId.UNKNOWN;
+
+    /** Records the id that a server has reported, unless one is known already. */
+    void learn(long reported) {
+        if (!InstanceId.isKnown(instanceId)) {
+            instanceId = reported;
+        }
+    }
+
+    /** {@return why the client must not use a server that reports this id; null if it may} */
+    @Nullable
+    String problem(long reported) {
+        if (InstanceId.differ(instanceId, reported)) {
+            return "it belongs to another cluster that was bootstrapped with the same configuration as the"
+                    + " cluster that this client has used. If the cluster was recreated on purpose, create a"
+                    + " new client";
+        } else if (InstanceId.isKnown(instanceId) && reported == InstanceId.PENDING) {
+            return "it has not applied any command: it is still catching up, or the cluster was recreated on empty"
+                    + " directories. If that was on purpose, create a new client";
+        }
+        return null;
+    }
+}

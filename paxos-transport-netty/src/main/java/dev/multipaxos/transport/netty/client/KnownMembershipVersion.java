@@ -1,0 +1,60 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.wire.client.ClientMessage;
+
+/**
+ * The latest membership version that any member has reported to a client. A member with an older version may be
+ * lagging, or may belong to a cluster that an old command line bootstrapped again on empty directories. Either way it
+ * cannot report the latest writes. Owned by the client's event loop.
+ */
+public final class KnownMembershipVersion {
+
+    /** The state shared by all connections of a client. */
+    private static final class LatestMembership {
+        /** The version in the latest description, or 0 before the first change. */
+        private long version;
+
+        private long first;
+    }
+
+    private final LatestMembership latest;
+
+    /** Whether the connected member has an older version. */
+    private boolean behind;
+
+    public KnownMembershipVersion() {
+        this(new LatestMembership());
+    }
+
+    private KnownMembershipVersion(LatestMembership latest) {
+        this.latest = latest;
+    }
+
+    /** {@return a tracker for another connection of the same client} */
+    public KnownMembershipVersion forAnotherConnection() {
+        return new KnownMembershipVersion(latest);
+    }
+
+    /** Records a connection to a member that has not yet reported its version. */
+    public void connected(boolean knowsChanges) {
+        behind = !knowsChanges && latest.version > 0;
+    }
+
+    /** Records the connected member's description. Returns whether it can be in the same cluster as earlier ones. */
+    public boolean onDescription(ClientMessage.Description description) {
+        if (latest.first != 0 && description.firstChange() != 0 && description.firstChange() != latest.first) {
+            return false;
+        }
+        behind = description.version() < latest.version;
+        if (!behind) {
+            latest.version = description.version();
+            latest.first = description.firstChange();
+        }
+        return true;
+    }
+
+    /** {@return whether the connected member has an older version than another member reported} */
+    public boolean isBehind() {
+        return behind;
+    }
+}

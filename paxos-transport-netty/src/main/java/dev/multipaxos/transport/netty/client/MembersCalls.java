@@ -1,0 +1,131 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.wire.ChangeStatus;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's pending membership calls. A leader forgets a change request that is not repeated, so the request is resent
+ * periodically until it has taken effect or never will.
+ *
+ * Owned by one event loop.
+ */
+public final class MembersCalls {
+
+    private static final long RESEND_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final ServerLink link;
+    private final WriteQueue writeQueue;
+    private final List<MembersCall<?>> open = new ArrayList<>();
+    private long sentNanos;
+    /** When the oldest unanswered request was sent; 0 if there is none. */
+    private long silentSinceNanos;
+    /** The latest description from the connected member. */
+    private ClientMessage.@Nullable Description known;
+
+    public MembersCalls(ServerLink link, WriteQueue writeQueue) {
+        this.link = link;
+        this.writeQueue = writeQueue;
+        this.sentNanos = link.nanoTime() - RESEND_NANOS;
+    }
+
+    public boolean isEmpty() {
+        return open.isEmpty();
+    }
+
+    public void add(MembersCall<?> call) {
+        open.add(call);
+        sentNanos = link.nanoTime() - RESEND_NANOS; // Makes the next request due immediately.
+        ClientMessage.Description last = known;
+        if (last != null) {
+            read(last);
+        }
+    }
+
+    /** Requests the membership from a newly connected member, which then also reports every change. */
+    public void onConnected() {
+        if (link.knowsChanges()) {
+            offer(new ClientMessage.Describe(0));
+        }
+        sentNanos = link.nanoTime() - RESEND_NANOS;
+    }
+
+    public void onDisconnected() {
+        known = null;
+        silentSinceNanos = 0;
+    }
+
+    /** Sends or resends the requests of the pending calls when they are due. */
+    public void send(long now) {
+        if (open.isEmpty() || now - sentNanos < RESEND_NANOS) {
+            return;
+        }
+        for (MembersCall<?> call : open) {
+            if (!link.knowsChanges()) {
+                call.recordWaitReason(
+                        link.node(),
+                        "node " + link.node()
+                                + " runs a version of the library that does not support membership changes: upgrade"
+                                + " it");
+                continue;
+            }
+            ClientMessage question = call.nextRequest(link.node());
+            if (question != null && offer(question)) {
+                sentNanos = now;
+                silentSinceNanos = silentSinceNanos == 0 ? now : silentSinceNanos;
+            }
+        }
+    }
+
+    private boolean offer(ClientMessage question) {
+        return writeQueue.offer(ClientCodec.head(question), ClientCodec.body(question)) == WriteQueue.Offer.QUEUED;
+    }
+
+    /** {@return how long the oldest unanswered request has been waiting} */
+    public long silentNanos(long now) {
+        return silentSinceNanos == 0 ? 0 : now - silentSinceNanos;
+    }
+
+    public void onDescription(ClientMessage.Description report) {
+        known = report;
+        silentSinceNanos = 0;
+        read(report);
+    }
+
+    private void read(ClientMessage.Description report) {
+        forEach(call -> call.read(report));
+    }
+
+    public void onProgress(ChangeStatus report) {
+        silentSinceNanos = 0;
+        link.servers().progress();
+        forEach(call -> call.onProgress(link.node(), report));
+    }
+
+    /** Handles a report that the connected member is not the leader. */
+    public void onNotLeader(int leader) {
+        silentSinceNanos = 0;
+        forEach(call -> {
+            call.refused(link.node());
+            call.recordWaitReason(
+                    leader, leader == 0 ? "there is no leader" : "the leader, node " + leader + ", is unreachable");
+        });
+    }
+
+    private void forEach(Consumer<MembersCall<?>> action) {
+        open.forEach(action);
+        open.removeIf(MembersCall::hasEnded);
+    }
+
+    /** Removes the calls for which the predicate returns true. The predicate must end those calls. */
+    public void removeIf(Predicate<MembersCall<?>> ends) {
+        open.removeIf(ends);
+    }
+}

@@ -1,0 +1,160 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ReadTerms;
+import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import io.netty.util.collection.LongObjectHashMap;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * A client's pending queries. Queries have no side effects, so each attempt has its own id and needs no deduplication.
+ *
+ * Owned by one event loop.
+ * @param <R> the result type
+ */
+public final class QueryCalls<R> {
+
+    /** The extra time allowed for the response to a watch query, which a member may hold for up to 5 s. */
+    private static final long WATCH_NANOS = 6_000_000_000L;
+
+    private static final int RETRY_FACTOR_MAX = 256;
+
+    private final Route link;
+    private final SubmitFrames frames;
+    private final ArrayDeque<ClientCall<R>> waiting = new ArrayDeque<>();
+    /** The queries in flight, by the id of the frame that carried them. */
+    private final LongObjectHashMap<ClientCall<R>> inFlight = new LongObjectHashMap<>();
+
+    public QueryCalls(Route link, SubmitFrames frames) {
+        this.link = link;
+        this.frames = frames;
+    }
+
+    public boolean isEmpty() {
+        return waiting.isEmpty() && inFlight.isEmpty();
+    }
+
+    /** {@return whether any pending query must see the latest writes} */
+    public boolean wantLatest() {
+        return Stream.concat(waiting.stream(), inFlight.values().stream())
+                .anyMatch(query -> query.terms != null && query.terms.guarantee() != Guarantee.LOCAL);
+    }
+
+    public void add(ClientCall<R> query) {
+        waiting.add(query);
+    }
+
+    /** Sends the waiting queries. */
+    public void send(long now) {
+        while (!waiting.isEmpty()) {
+            ClientCall<R> query = waiting.element();
+            long frame = frames.id();
+            if (!frames.send(known(Objects.requireNonNull(query.terms)), query.known, query.payload)) {
+                return;
+            }
+            waiting.remove();
+            query.markSent(frame, now);
+            inFlight.put(frame, query);
+        }
+    }
+
+    /**
+     * Falls back to a linearizable read if the member's version would ignore the terms. A linearizable read satisfies
+     * every weaker guarantee.
+     */
+    private ReadTerms known(ReadTerms terms) {
+        return link.knowsReads() || !terms.isOfLevelReads() ? terms : new ReadTerms(Guarantee.LINEARIZABLE);
+    }
+
+    /**
+     * {@return whether any query has timed out} A query's timeout doubles with each attempt, so that a query that no
+     * member can serve does not keep disrupting the others.
+     */
+    public boolean hasTimedOut(long now, long retryNanos) {
+        for (ClientCall<R> query : inFlight.values()) {
+            long timeoutNanos = Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, query.tries() - 1);
+            if (now - query.sentNanos() - (query.known == 0 ? 0 : WATCH_NANOS) > timeoutNanos) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** {@return whether any query has spent half of its time on its first attempt} */
+    public boolean isHalfOver(long now) {
+        return inFlight.values().stream()
+                .anyMatch(query -> query.tries() == 1 && now - query.sentNanos() > query.deadlineNanos - now);
+    }
+
+    /** {@return whether the query in a frame is in flight} */
+    public boolean isInFlight(long frame) {
+        return inFlight.containsKey(frame);
+    }
+
+    public void onResult(ClientMessage.QueryResult result) {
+        ClientCall<R> query = inFlight.remove(result.id());
+        if (query == null) {
+            return;
+        }
+        switch (result.status()) {
+            case OK -> {
+                link.progress();
+                query.succeed(result.payload(), result.slot());
+            }
+            case QUERY_FAILED ->
+                query.fail(new PaxosException.QueryFailed(
+                        PeerText.oneLine(result.payload().toUtf8())));
+            case OVERLOADED ->
+                query.fail(new PaxosException.Overloaded(
+                        "the member is overloaded (Limits.pendingCalls, Limits.memoryBytes); try again" + " later"));
+            case STOPPED -> {
+                requeue(query);
+                link.leave("it has stopped");
+            }
+            case UNKNOWN -> {
+                requeue(query);
+                if (query.known == 0) {
+                    link.pause();
+                } else { // The watched result has not changed for some seconds.
+                    query.resetTries();
+                    link.progress();
+                }
+            }
+            case OUTSIDE_WINDOW, SESSION_EXPIRED, ALREADY_ACKNOWLEDGED, REFUSED -> {
+                requeue(query);
+                link.pause();
+            }
+        }
+    }
+
+    /** Requeues the query of a refused frame. */
+    public void onRefused(long frame) {
+        ClientCall<R> query = inFlight.remove(frame);
+        if (query != null) {
+            requeue(query);
+        }
+    }
+
+    /** Requeues all queries in flight. */
+    public void onLost() {
+        inFlight.values().forEach(this::requeue);
+        inFlight.clear();
+    }
+
+    private void requeue(ClientCall<R> query) {
+        query.refused();
+        waiting.add(query);
+    }
+
+    /** Removes the calls for which the predicate returns true. The predicate must end those calls. */
+    public void removeIf(Predicate<ClientCall<R>> ends) {
+        waiting.removeIf(ends);
+        inFlight.values().removeIf(ends);
+    }
+}

@@ -1,0 +1,161 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.transport.netty.connection.Connection;
+import dev.multipaxos.transport.netty.io.Frame;
+import dev.multipaxos.transport.netty.io.FrameException;
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import org.jspecify.annotations.Nullable;
+
+/** A client's connection to a member. */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+public final class ServerConnection extends Connection {
+
+    /** Receives the connection's events on its event loop. */
+    public interface Listener {
+        /** {@return the id of the client's cluster, or 0 if it is not known yet} */
+        long cluster();
+
+        /** {@return why the client must not use a server with this instance id; null if it may} */
+        default @Nullable String instanceProblem(long instanceId) {
+            return null;
+        }
+
+        void onAdmitted(ServerConnection connection, Hello.Member member);
+
+        void onMessage(ClientMessage message);
+
+        void onBurstEnd();
+
+        /** Reports a problem with this server as human-readable text. */
+        void onError(HostPort server, String what);
+
+        /** Reports that this server appears not to support TLS. Returns whether the client reconnects in plaintext. */
+        boolean fallsBackToPlaintext(HostPort server);
+
+        void onClosed(ServerConnection connection);
+    }
+
+    private final HostPort server;
+    private final Channel channel;
+    private final ClientSettings settings;
+    private final Listener listener;
+
+    public ServerConnection(HostPort server, Channel channel, ClientSettings settings, Listener listener) {
+        super(settings.connectDeadline(), NettyOptions.defaults().pingInterval());
+        this.server = server;
+        this.channel = channel;
+        this.settings = settings;
+        this.listener = listener;
+    }
+
+    HostPort server() {
+        return server;
+    }
+
+    Channel channel() {
+        return channel;
+    }
+
+    /** Closes the connection immediately. {@link Listener#onClosed} follows. */
+    void disconnect() {
+        closeNow(channel);
+    }
+
+    @Override
+    public boolean fallsBackToPlaintext() {
+        return listener.fallsBackToPlaintext(server);
+    }
+
+    @Override
+    public void onOpen(ChannelHandlerContext context) {
+        CertificateNames names = names();
+        String stranger = names == null ? null : names.noNode();
+        if (stranger != null) {
+            listener.onError(server, stranger);
+            refuse(context, stranger);
+            return;
+        }
+        Hello hello = new Hello.Client(Hello.PROTOCOL_VERSION, listener.cluster(), settings.group());
+        context.writeAndFlush(Frame.encode(context.alloc(), Frame.HELLO, HelloCodec.encode(hello)));
+    }
+
+    @Override
+    public void onHello(ChannelHandlerContext context, Bytes bytes, byte kind) throws FrameException {
+        Hello hello;
+        try {
+            hello = HelloCodec.decode(bytes);
+        } catch (WireException e) {
+            throw new FrameException("sent a malformed hello: " + e.getMessage());
+        }
+        if (!(hello instanceof Hello.Member member)) {
+            throw new FrameException("is not a member: it responded with " + hello);
+        }
+        String wrong = problem(member);
+        if (wrong != null) {
+            listener.onError(server, wrong);
+            refuse(context, wrong);
+            return;
+        }
+        admit(settings.frameBytesMax());
+        ping();
+        listener.onAdmitted(this, member);
+    }
+
+    private @Nullable String problem(Hello.Member member) {
+        CertificateNames names = names();
+        if (names != null && names.problem(member.from()) != null) {
+            return names.problem(member.from());
+        }
+        if (member.version() != Hello.PROTOCOL_VERSION) {
+            return "it uses protocol version " + member.version() + ", but this client uses version "
+                    + Hello.PROTOCOL_VERSION + ": use a client of the server's version";
+        }
+        if (member.group() != settings.group()) {
+            return "it serves group " + member.group() + ", but this client is configured for group "
+                    + settings.group();
+        }
+        if (listener.cluster() != 0 && member.cluster() != listener.cluster()) {
+            return "it belongs to a different cluster than the previous servers: check the servers'" + " addresses";
+        }
+        return listener.instanceProblem(member.instanceId());
+    }
+
+    @Override
+    public void onRefused(String reason) {
+        listener.onError(server, "it refused the connection: " + reason);
+    }
+
+    @Override
+    public void onData(Bytes frame) throws FrameException {
+        try {
+            listener.onMessage(ClientCodec.decode(frame));
+        } catch (WireException e) {
+            throw new FrameException("sent a malformed message: " + e.getMessage());
+        }
+    }
+
+    @Override
+    public void onBurstEnd() {
+        listener.onBurstEnd();
+    }
+
+    @Override
+    public void onClosed(Channel closed, boolean wasAdmitted) {
+        listener.onClosed(this);
+    }
+
+    @Override
+    public void logWarning(String message) {
+        listener.onError(server, message);
+    }
+}

@@ -1,0 +1,341 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.transport.netty.connection.Connection;
+import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.io.Resolver;
+import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.Hello;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoop;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A client's connection to the presumed leader. Whenever the connection is lost or abandoned, the link reconnects to
+ * the same or another member. It also tracks the backoff during which no requests should be sent.
+ *
+ * Owned by one event loop.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+public final class ServerLink implements ServerConnection.Listener, Route {
+
+    /** Receives the link's events. */
+    public interface User {
+        /** Called when a new connection is ready. No frames have been sent on it yet. */
+        void onConnected();
+
+        /** Called when a backoff pause ends and frames can be sent again. */
+        void onReady();
+
+        void onMessage(ClientMessage message);
+
+        /** Called after all available messages have been delivered. */
+        void onBurstEnd();
+
+        /** Called when the connection is closed. Any frames in flight may be lost. */
+        void onDisconnected();
+    }
+
+    /** A strategy that selects the server to connect to. */
+    @FunctionalInterface
+    public interface Choice {
+        /** Selects the presumed leader, or else the next server in the rotation. */
+        Choice LEADER = (servers, chosen) -> chosen.accept(servers.choose());
+
+        /**
+         * Selects a server, possibly asynchronously.
+         * @param servers the known servers
+         * @param chosen receives the selected server on the event loop
+         */
+        void choose(Servers servers, Consumer<HostPort> chosen);
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(ServerLink.class);
+    private static final int ERRORS_LOGGED_MAX = 16;
+    /** The minimum pause. An immediate retry on the same member would get the same response. */
+    private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
+
+    private final ClientSettings settings;
+    private final EventLoops loops;
+    private final EventLoop loop;
+    private final Resolver resolver;
+    private final Servers servers;
+    private final WriteQueue writeQueue;
+    private final User user;
+    private final Choice choice;
+
+    /** The most recently opened connection, admitted or not, until it is closed. */
+    private @Nullable ServerConnection opened;
+    /** The same connection, from its admission until it is lost or abandoned. */
+    private @Nullable ServerConnection admitted;
+
+    private int node;
+    private boolean knowsChanges;
+    private boolean knowsReads;
+    private long cluster;
+    private KnownInstance instance = new KnownInstance();
+    private @Nullable ServerLink sibling; // another connection of the same client
+    private long notBeforeNanos;
+    private boolean withoutTls; // applies to the next attempt
+    private String lastError = "no server was reached yet";
+    private final Set<String> errorsLogged = new LinkedHashSet<>();
+    private boolean closed;
+
+    public ServerLink(
+            ClientSettings settings,
+            EventLoops loops,
+            EventLoop loop,
+            Resolver resolver,
+            WriteQueue writeQueue,
+            User user,
+            Choice choice) {
+        this.choice = choice;
+        this.settings = settings;
+        this.loops = loops;
+        this.loop = loop;
+        this.resolver = resolver;
+        this.servers = new Servers(settings.servers(), loops::nanoTime);
+        this.writeQueue = writeQueue;
+        this.user = user;
+    }
+
+    /** Pairs this link with another link of the same client, so that both connect to the same cluster. */
+    public void pairWith(ServerLink other) {
+        instance = other.instance;
+        sibling = other;
+        other.sibling = this;
+    }
+
+    /** Connects, and maintains a connection from then on. */
+    public void start() {
+        connectAfter(0);
+    }
+
+    @Override
+    public boolean isConnected() {
+        return admitted != null;
+    }
+
+    /** {@return whether the link is connected and not backing off} */
+    public boolean isReady(long now) {
+        return admitted != null && now - notBeforeNanos >= 0;
+    }
+
+    /** {@return the id of the connected or most recently connected member} */
+    public int node() {
+        return node;
+    }
+
+    /**
+     * {@return whether that member supports membership requests} An earlier version closes the connection when it
+     * receives one.
+     */
+    public boolean knowsChanges() {
+        return knowsChanges;
+    }
+
+    @Override
+    public boolean knowsReads() {
+        return knowsReads;
+    }
+
+    public long nanoTime() {
+        return loops.nanoTime();
+    }
+
+    public Servers servers() {
+        return servers;
+    }
+
+    /** {@return a description of the last error} */
+    public String lastError() {
+        return lastError;
+    }
+
+    @Override
+    public void progress() {
+        servers.progress();
+    }
+
+    @Override
+    public void pause() {
+        long now = loops.nanoTime();
+        if (now - notBeforeNanos < 0) {
+            return; // Refusals that arrive during one pause count as one failure.
+        }
+        long pause = Math.max(PAUSE_NANOS_MIN, servers.pauseNanos());
+        notBeforeNanos = now + pause;
+        loop.schedule(user::onReady, pause, TimeUnit.NANOSECONDS);
+    }
+
+    /** Ends the current pause. */
+    public void resume() {
+        notBeforeNanos = loops.nanoTime();
+        user.onReady();
+    }
+
+    /** Closes the connection in order to try another member. {@link User#onDisconnected} follows. */
+    @Override
+    public void leave(String why) {
+        ServerConnection left = admitted;
+        if (left != null) {
+            lastError = left.server() + ": " + why;
+            LOG.debug("leaving {}: {}", left.server(), why);
+            admitted = null; // Cleared immediately, so that no more frames are sent there.
+            writeQueue.disconnected(left.channel());
+            left.disconnect();
+        }
+    }
+
+    /** Closes the connection in order to try another member, and avoids this member for a while. */
+    public void failed(String why) {
+        ServerConnection silent = admitted;
+        if (silent != null) {
+            servers.failed(silent.server());
+            leave(why);
+        }
+    }
+
+    /** Closes the link permanently. */
+    public void close() {
+        closed = true;
+        ServerConnection last = opened;
+        if (last != null) {
+            last.disconnect();
+        }
+    }
+
+    private void connectAfter(long pauseNanos) {
+        if (!closed) {
+            loop.schedule(this::chooseAndConnect, pauseNanos, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void chooseAndConnect() {
+        if (closed) {
+            return;
+        }
+        choice.choose(servers, this::resolveAndConnect);
+    }
+
+    private void resolveAndConnect(HostPort server) {
+        resolver.resolve(server, servers.failures(), loop, (address, failure) -> {
+            if (address == null) {
+                onError(server, "its name cannot be resolved");
+                connectAfter(servers.pauseNanos());
+            } else {
+                connect(server, address);
+            }
+        });
+    }
+
+    private void connect(HostPort server, InetSocketAddress address) {
+        if (closed) {
+            return;
+        }
+        loops.client(loop, settings.connectDeadline(), new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        ServerConnection made = new ServerConnection(server, channel, settings, ServerLink.this);
+                        opened = made;
+                        made.installOutbound(channel, withoutTls ? null : settings.certificates());
+                        withoutTls = false;
+                    }
+                })
+                .connect(address)
+                .addListener(done -> {
+                    if (!done.isSuccess()) {
+                        opened = null;
+                        servers.failed(server);
+                        lastError = server + ": " + done.cause().getMessage();
+                        LOG.debug(
+                                "{} cannot be reached: {}", server, done.cause().getMessage());
+                        connectAfter(servers.pauseNanos());
+                    }
+                });
+    }
+
+    @Override
+    public long cluster() {
+        return cluster == 0 && sibling != null ? sibling.cluster : cluster;
+    }
+
+    @Override
+    public @Nullable String instanceProblem(long instanceId) {
+        return instance.problem(instanceId);
+    }
+
+    @Override
+    public void onAdmitted(ServerConnection connection, Hello.Member member) {
+        admitted = connection;
+        node = member.from();
+        knowsChanges = member.levels().covers(FeatureLevels.MEMBERS);
+        knowsReads = member.levels().covers(FeatureLevels.READS);
+        cluster = member.cluster();
+        instance.learn(member.instanceId());
+        errorsLogged.clear();
+        writeQueue.connected(connection.channel());
+        notBeforeNanos = loops.nanoTime();
+        user.onConnected();
+    }
+
+    @Override
+    public void onMessage(ClientMessage message) {
+        if (message instanceof ClientMessage.Description description) {
+            instance.learn(description.instanceId());
+        }
+        user.onMessage(message);
+    }
+
+    @Override
+    public void onBurstEnd() {
+        user.onBurstEnd();
+    }
+
+    @Override
+    public void onError(HostPort server, String problem) {
+        String what = PeerText.oneLine(problem);
+        servers.failed(server);
+        lastError = server + ": " + what;
+        String alike = Connection.withoutLocalPort(opened == null ? null : opened.channel(), lastError);
+        if (!errorsLogged.contains(alike)) {
+            if (errorsLogged.size() < ERRORS_LOGGED_MAX) {
+                errorsLogged.add(alike);
+            }
+            LOG.warn("cannot use server {}: {}", server, what);
+        }
+    }
+
+    @Override
+    public boolean fallsBackToPlaintext(HostPort server) {
+        Certificates certificates = settings.certificates();
+        withoutTls = certificates != null && certificates.plainToo() && servers.prefer(server);
+        return withoutTls;
+    }
+
+    @Override
+    public void onClosed(ServerConnection gone) {
+        if (admitted != null) {
+            servers.failed(gone.server());
+            lastError = gone.server() + ": the connection was lost";
+        }
+        writeQueue.disconnected(gone.channel());
+        writeQueue.discard();
+        opened = null;
+        admitted = null;
+        connectAfter(servers.pauseNanos());
+        user.onDisconnected();
+    }
+}

@@ -1,0 +1,134 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.transport.netty.io.HostPort;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects the server that a client connects to, and the backoff before it retries. A reported leader is preferred;
+ * otherwise the addresses are tried round-robin. Owned by the client's event loop.
+ */
+public final class Servers {
+
+    private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(640);
+    private static final long AVOIDED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final LongSupplier clock;
+    private final List<HostPort> seeds;
+    private List<HostPort> known;
+    /**
+     * The servers that recently failed, and until when redirects to them are ignored. Followers keep reporting a dead
+     * leader until they elect a new one.
+     */
+    private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
+
+    private int turn = -1;
+    private int leadersInTurn; // the number of consecutive redirects that were followed
+    private int failures;
+    private int timeouts;
+    private @Nullable HostPort leader;
+
+    Servers(List<HostPort> seeds, LongSupplier clock) {
+        this.clock = clock;
+        this.seeds = List.copyOf(seeds);
+        this.known = this.seeds;
+    }
+
+    /** Records the member addresses that a member reported. The seed addresses are kept. */
+    public void learn(Collection<HostPort> members) {
+        Set<HostPort> all = new LinkedHashSet<>(seeds);
+        all.addAll(members);
+        known = new ArrayList<>(all);
+        avoidedUntilNanos.keySet().retainAll(all);
+    }
+
+    /**
+     * Records a redirect to the leader. Returns true if the leader will be tried next, or false if it recently failed.
+     */
+    public boolean prefer(HostPort address) {
+        if (isAvoided(address)) {
+            return false;
+        }
+        leader = address;
+        return true;
+    }
+
+    /** {@return the servers that have not recently failed} */
+    public List<HostPort> candidates() {
+        return known.stream().filter(address -> !isAvoided(address)).toList();
+    }
+
+    /** Records that a server is unreachable or does not respond. */
+    void failed(HostPort address) {
+        avoidedUntilNanos.put(address, clock.getAsLong() + AVOIDED_NANOS);
+    }
+
+    private boolean isAvoided(HostPort address) {
+        Long until = avoidedUntilNanos.get(address);
+        return until != null && clock.getAsLong() - until < 0;
+    }
+
+    /**
+     * {@return the server to connect to now} A redirect is followed only once, because it may be wrong. Members may
+     * also redirect to each other in a cycle, so after as many consecutive redirects as there are servers, the next
+     * server in the rotation is chosen.
+     */
+    public HostPort choose() {
+        HostPort preferred = leader;
+        leader = null;
+        if (preferred != null && ++leadersInTurn <= known.size()) {
+            return preferred;
+        }
+        leadersInTurn = 0;
+        turn = (turn + 1) % known.size();
+        for (int i = 0; i < known.size() && isAvoided(known.get(turn)); i++) {
+            turn = (turn + 1) % known.size();
+        }
+        return known.get(turn); // the next server that has not recently failed, or simply the next if all have
+    }
+
+    /** Resets the backoff after a successful response. */
+    void progress() {
+        failures = 0;
+        timeouts = 0;
+        avoidedUntilNanos.clear();
+    }
+
+    /** Records that a server was connected, but did not respond in time. */
+    public void timedOut() {
+        timeouts++;
+    }
+
+    /**
+     * {@return the number of timeouts since the last response} Refusals do not count, because they do not indicate a
+     * slow server.
+     */
+    public int timeouts() {
+        return timeouts;
+    }
+
+    /** {@return the number of consecutive failures} */
+    public int failures() {
+        return failures;
+    }
+
+    /**
+     * Records a failure and returns the backoff: zero after the first failure, then growing up to {@link
+     * #PAUSE_NANOS_MAX}. It stays short if the leader is known.
+     */
+    long pauseNanos() {
+        int before = failures++;
+        long max = leader == null ? PAUSE_NANOS_MAX : PAUSE_NANOS_MIN;
+        return before == 0 ? 0 : Backoff.jitter(Backoff.delay(PAUSE_NANOS_MIN, max, before - 1));
+    }
+}

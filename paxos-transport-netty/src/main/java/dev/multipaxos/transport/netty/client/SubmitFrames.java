@@ -1,0 +1,87 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ReadTerms;
+import java.util.Arrays;
+import java.util.function.Predicate;
+
+/** Assembles a client's frames in one reused array, which the write queue copies. Owned by the client's event loop. */
+public final class SubmitFrames {
+
+    /** The size at which a frame is finished. More commands in one frame would delay the first of them. */
+    private static final int COMMANDS_BYTES_MAX = 256 * 1024;
+    /** A generous upper bound for the bytes of a frame other than its commands. */
+    private static final int HEAD_BYTES_MAX = 1_024;
+
+    private final int commandsBytesMax;
+    private byte[] commands = new byte[8 * 1024];
+    private int bytes;
+    private long lastId;
+    private Predicate<ClientMessage> queue = message -> false;
+
+    public SubmitFrames(WriteQueue writeQueue, int frameBytesMax) {
+        this(frameBytesMax);
+        queue = message ->
+                writeQueue.offer(ClientCodec.head(message), ClientCodec.body(message)) == WriteQueue.Offer.QUEUED;
+    }
+
+    /** Creates frames for several groups, with ids that never repeat. {@link #sendTo} sets their destination. */
+    public SubmitFrames(int frameBytesMax) {
+        this.commandsBytesMax = Math.min(COMMANDS_BYTES_MAX, frameBytesMax - HEAD_BYTES_MAX);
+    }
+
+    /** {@return the largest command that fits into a frame} */
+    public static int payloadBytesMax(int frameBytesMax) {
+        return frameBytesMax - HEAD_BYTES_MAX - Commands.OVERHEAD_BYTES;
+    }
+
+    /** {@return the id of the frame that is being assembled} */
+    long id() {
+        return lastId + 1;
+    }
+
+    /** {@return whether a command should go into the next frame} */
+    boolean isFullFor(int payloadBytes) {
+        return bytes > 0 && bytes + Commands.OVERHEAD_BYTES + payloadBytes > commandsBytesMax;
+    }
+
+    void add(Command command) {
+        int needed = bytes + Commands.encodedBytes(command);
+        if (needed > commands.length) {
+            commands = Arrays.copyOf(commands, Math.max(needed, 2 * commands.length));
+        }
+        bytes = Commands.write(command, commands, bytes);
+    }
+
+    /** Queues the added commands, if any. Returns false if the queue is full. */
+    boolean send() {
+        if (bytes == 0) {
+            return true;
+        }
+        Bytes body = Bytes.wrap(commands, 0, bytes);
+        bytes = 0;
+        lastId++;
+        return offer(new ClientMessage.Submit(lastId, body));
+    }
+
+    /** Queues a query under the next id. Returns false if the queue is full. */
+    boolean send(ReadTerms terms, long known, Bytes query) {
+        lastId++;
+        return offer(new ClientMessage.Query(lastId, terms, known, query));
+    }
+
+    /** Queues a message without assigning an id. Returns false if the queue is full. */
+    public boolean offer(ClientMessage message) {
+        return queue.test(message);
+    }
+
+    /** Sets the destination of subsequent frames. It must copy them and return whether it had capacity. */
+    public void sendTo(Predicate<ClientMessage> other) {
+        queue = other;
+    }
+}

@@ -1,0 +1,155 @@
+package dev.multipaxos.transport.netty.client.routing;
+
+import dev.multipaxos.transport.netty.client.ClientSettings;
+import dev.multipaxos.transport.netty.client.ServerConnection;
+import dev.multipaxos.transport.netty.client.ServerLink;
+import dev.multipaxos.transport.netty.client.Servers;
+import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.io.Resolver;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.Hello;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoop;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** Connects to all members in parallel and selects the first to admit this client. Owned by one event loop. */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+final class NearestReplicaSelector implements ServerLink.Choice {
+
+    private final ClientSettings settings;
+    private final EventLoops loops;
+    private final EventLoop loop;
+    private final Resolver resolver;
+
+    NearestReplicaSelector(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
+        this.settings = settings;
+        this.loops = loops;
+        this.loop = loop;
+        this.resolver = resolver;
+    }
+
+    @Override
+    public void choose(Servers servers, Consumer<HostPort> chosen) {
+        List<HostPort> candidates = servers.candidates();
+        if (candidates.size() < 2) {
+            chosen.accept(servers.choose());
+        } else {
+            new Race(servers, candidates.size(), chosen).start(candidates);
+        }
+    }
+
+    /**
+     * One selection. If no member admits the client, the next server in the rotation is selected, and the connection to
+     * it reports the error.
+     */
+    private final class Race {
+        private final Servers servers;
+        private final Consumer<HostPort> chosen;
+        private final List<Channel> channels = new ArrayList<>();
+        private int running;
+        private boolean over;
+
+        Race(Servers servers, int runners, Consumer<HostPort> chosen) {
+            this.servers = servers;
+            this.running = runners;
+            this.chosen = chosen;
+        }
+
+        void start(List<HostPort> candidates) {
+            for (HostPort server : candidates) {
+                resolver.resolve(server, 0, loop, (address, failure) -> {
+                    if (address == null) {
+                        drop();
+                    } else if (!over) {
+                        connect(server, address);
+                    }
+                });
+            }
+            loop.schedule(this::giveUp, settings.connectDeadline().toNanos(), TimeUnit.NANOSECONDS);
+        }
+
+        private void connect(HostPort server, InetSocketAddress address) {
+            loops.client(loop, settings.connectDeadline(), new ChannelInitializer<Channel>() {
+                        @Override
+                        protected void initChannel(Channel channel) {
+                            channels.add(channel);
+                            new ServerConnection(server, channel, settings, new Runner(server))
+                                    .installOutbound(channel, settings.certificates());
+                        }
+                    })
+                    .connect(address)
+                    .addListener(done -> {
+                        if (!done.isSuccess()) {
+                            drop();
+                        }
+                    });
+        }
+
+        private void drop() {
+            running--;
+            if (running == 0) {
+                giveUp();
+            }
+        }
+
+        private void giveUp() {
+            if (!over) {
+                end(servers.choose());
+            }
+        }
+
+        private void end(HostPort server) {
+            over = true;
+            channels.forEach(Channel::close);
+            chosen.accept(server);
+        }
+
+        /** The listener for one candidate connection. */
+        private final class Runner implements ServerConnection.Listener {
+            private final HostPort server;
+
+            Runner(HostPort server) {
+                this.server = server;
+            }
+
+            @Override
+            public long cluster() {
+                return 0;
+            }
+
+            @Override
+            public void onAdmitted(ServerConnection connection, Hello.Member member) {
+                if (!over) {
+                    end(server);
+                }
+            }
+
+            @Override
+            public void onMessage(ClientMessage message) {}
+
+            @Override
+            public void onBurstEnd() {}
+
+            @Override
+            public void onError(HostPort from, String what) {}
+
+            @Override
+            public boolean fallsBackToPlaintext(HostPort from) {
+                return false;
+            }
+
+            @Override
+            public void onClosed(ServerConnection connection) {
+                if (!over) {
+                    drop();
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package dev.multipaxos.transport.netty.io;
+
+import dev.multipaxos.spi.Transport;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.ReflectiveChannelFactory;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollEventLoopGroup;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.FastThreadLocalThread;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** The I/O threads and their socket implementation: Linux's epoll if it is available, and otherwise Java NIO. */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+public final class EventLoops implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EventLoops.class);
+    private static final AtomicInteger THREADS = new AtomicInteger();
+
+    /** The paths of the native libraries in {@code netty-transport-native-epoll}, one per processor architecture. */
+    private static final List<String> EPOLL_LIBRARIES = Stream.of("x86_64", "aarch_64", "riscv64")
+            .map(processor -> "META-INF/native/libnetty_transport_native_epoll_" + processor + ".so")
+            .toList();
+
+    private final boolean epoll;
+    private final EventLoopGroup group;
+    private final ChannelFactory<? extends Channel> sockets;
+    private final LongSupplier clock;
+    private final List<Thread> started = new CopyOnWriteArrayList<>();
+
+    /**
+     * Creates the event loops without starting a thread.
+     * @param logLevel the level at which to log the socket implementation, which matters to a member's operator but not to
+     *     a client's
+     */
+    // Uses the event loop groups of Netty 4.1. In 4.2 they are deprecated, but run the same loop as their replacement.
+    @SuppressWarnings("deprecation")
+    public EventLoops(int threads, boolean nativeEpoll, String threadNames, Level logLevel) {
+        String whyNio = whyNotEpoll(nativeEpoll);
+        epoll = whyNio.isEmpty();
+        if (epoll) {
+            LOG.atLevel(logLevel).log("sockets are served by {} thread(s) with native epoll", threads);
+        } else {
+            LOG.atLevel(logLevel).log("sockets are served by {} thread(s) with NIO: {}", threads, whyNio);
+        }
+        ThreadFactory factory = task -> {
+            Thread thread = new FastThreadLocalThread(task, threadNames + "-" + THREADS.incrementAndGet());
+            thread.setDaemon(true);
+            started.add(thread);
+            return thread;
+        };
+        // A conditional expression would have a type that only Netty 4.2 knows, and javac 25 writes that into the
+        // class.
+        if (epoll) {
+            group = new EpollEventLoopGroup(threads, factory);
+        } else {
+            group = new NioEventLoopGroup(threads, factory);
+        }
+        Class<? extends Channel> type = epoll ? EpollSocketChannel.class : NioSocketChannel.class;
+        sockets = new ReflectiveChannelFactory<>(type);
+        clock = System::nanoTime;
+    }
+
+    /** Uses the given loops, outgoing sockets and clock, so that a test can control time and the network. */
+    EventLoops(EventLoopGroup group, ChannelFactory<? extends Channel> sockets, LongSupplier clock) {
+        this.epoll = false;
+        this.group = group;
+        this.sockets = sockets;
+        this.clock = clock;
+    }
+
+    /** {@return the time by which these loops schedule tasks, in nanoseconds from an arbitrary origin} */
+    public long nanoTime() {
+        return clock.getAsLong();
+    }
+
+    /** {@return why native epoll is not used; empty if it is used} */
+    private static String whyNotEpoll(boolean wanted) {
+        if (!wanted) {
+            return "native epoll is switched off";
+        }
+        // Check the class path first. Netty would search the entire system for the library, which causes a warning on
+        // Java 24 and later.
+        ClassLoader loader = Epoll.class.getClassLoader();
+        if (EPOLL_LIBRARIES.stream().allMatch(library -> loader.getResource(library) == null)) {
+            return "netty-transport-native-epoll is not on the class path or module path";
+        }
+        return Epoll.isAvailable()
+                ? ""
+                : "native epoll is not available ("
+                        + Epoll.unavailabilityCause().getMessage() + ")";
+    }
+
+    public EventLoop next() {
+        return group.next();
+    }
+
+    /** {@return the first event loop, for running other work in addition to I/O} */
+    public Transport.Host host() {
+        EventExecutor first = group.iterator().next();
+        return new Transport.Host() {
+            @Override
+            public void execute(Runnable task) {
+                try {
+                    first.execute(task);
+                } catch (RejectedExecutionException e) {
+                    LOG.debug("the transport is closed: {}", e.getMessage());
+                }
+            }
+
+            @Override
+            public Runnable repeat(Runnable task, long everyNanos) {
+                Future<?> runs = first.scheduleAtFixedRate(task, 0, everyNanos, TimeUnit.NANOSECONDS);
+                return () -> runs.cancel(false);
+            }
+
+            @Override
+            public boolean isOver() {
+                return first.isTerminated();
+            }
+        };
+    }
+
+    public ServerBootstrap server(ChannelHandler forAccepted) {
+        Class<? extends ServerChannel> type = epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
+        return new ServerBootstrap()
+                .group(group)
+                .channel(type)
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .option(ChannelOption.SO_BACKLOG, 1_024)
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .childHandler(forAccepted);
+    }
+
+    /** {@return a bootstrap for outbound connections on one event loop} */
+    public Bootstrap client(EventLoop loop, Duration connectDeadline, ChannelHandler handler) {
+        return new Bootstrap()
+                .group(loop)
+                .channelFactory(sockets)
+                .option(ChannelOption.TCP_NODELAY, true)
+                .option(ChannelOption.SO_KEEPALIVE, true)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) connectDeadline.toMillis())
+                .handler(handler);
+    }
+
+    /**
+     * Checks that the calling thread is not one of the event loops.
+     * @throws IllegalStateException if it is, because it would wait for its own termination
+     */
+    public void checkOutside() {
+        group.forEach(loop -> {
+            if (loop.inEventLoop()) {
+                throw new IllegalStateException(
+                        "close() was called by " + Thread.currentThread().getName()
+                                + ", which it would have to wait for: call it from another thread");
+            }
+        });
+    }
+
+    /** Closes every socket and waits until every thread has ended. */
+    @Override
+    public void close() {
+        group.shutdownGracefully(0, 5, TimeUnit.SECONDS);
+        group.terminationFuture().awaitUninterruptibly();
+        started.forEach(EventLoops::join); // The threads of a terminated group may still be exiting.
+    }
+
+    /** Waits uninterruptibly for a thread that is about to terminate, and preserves the interrupt status. */
+    public static void join(Thread ending) {
+        boolean interrupted = false;
+        while (ending.isAlive()) {
+            try {
+                ending.join();
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package dev.multipaxos.transport.netty.io;
+
+import dev.multipaxos.bytes.Bytes;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * Splits the byte stream into {@link Frame}s. The length field never drives an allocation: the decoder first checks it
+ * against the limit and then buffers only bytes that have arrived. The body is copied once, from Netty's buffer into
+ * its own array, because the layer above retains it.
+ *
+ * <p>Netty's {@code LengthFieldBasedFrameDecoder} does not fit: the limit rises after the handshake, and an oversized
+ * frame must be reported and close the connection instead of being skipped.
+ */
+public final class FrameDecoder extends ByteToMessageDecoder {
+
+    private static final int TLS_HANDSHAKE = 0x16;
+    private static final int TLS_MAJOR_VERSION = 3;
+
+    private final CRC32C crc = new CRC32C();
+    private int bodyBytesMax = Frame.HELLO_BYTES_MAX;
+    private boolean broken;
+    private boolean heard;
+
+    /** Sets the maximum body size for subsequent frames. Called on the connection's event loop. */
+    public void bodyBytesMax(int bytes) {
+        bodyBytesMax = bytes;
+    }
+
+    /** {@return whether any bytes have arrived since the last call} Called on the connection's event loop. */
+    public boolean hasReceived() {
+        boolean since = heard;
+        heard = false;
+        return since;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
+        heard = true;
+        super.channelRead(context, message);
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws FrameException {
+        if (broken) {
+            in.skipBytes(in.readableBytes());
+            return;
+        }
+        if (in.readableBytes() < Frame.LENGTH_BYTES) {
+            return;
+        }
+        long length = in.getUnsignedInt(in.readerIndex());
+        if (length < Frame.OVERHEAD_BYTES) {
+            throw broken("announced a frame of " + length + " bytes, below the minimum of " + Frame.OVERHEAD_BYTES
+                    + ": this is a different protocol");
+        }
+        if (length - Frame.OVERHEAD_BYTES > bodyBytesMax && beginsWithTls(in)) {
+            broken = true;
+            throw new FrameException(
+                    "started a TLS handshake, but this port does not use TLS: configure certificates on"
+                            + " both sides or on neither. While a cluster migrates to TLS, its members need"
+                            + " Tls.withPlainToo(true)",
+                    true);
+        }
+        if (length - Frame.OVERHEAD_BYTES > bodyBytesMax) {
+            throw broken("announced a frame of " + (length - Frame.OVERHEAD_BYTES) + " bytes, but the limit is "
+                    + bodyBytesMax + ": the limits of the two sides differ, or this is a different protocol");
+        }
+        if (in.readableBytes() < Frame.LENGTH_BYTES + length) {
+            return;
+        }
+        in.skipBytes(Frame.LENGTH_BYTES);
+        int expected = in.readInt();
+        byte kind = in.readByte();
+        byte[] body = new byte[(int) length - Frame.OVERHEAD_BYTES];
+        in.readBytes(body);
+        crc.reset();
+        crc.update(kind);
+        crc.update(body, 0, body.length);
+        int actual = (int) crc.getValue();
+        if (actual != expected) {
+            throw broken(String.format(
+                    "sent a frame of %d bytes with checksum %08x, but the computed checksum is %08x:"
+                            + " corrupted in transit",
+                    body.length, expected, actual));
+        }
+        out.add(new Frame(kind, Bytes.wrap(body)));
+    }
+
+    private FrameException broken(String message) {
+        broken = true;
+        return new FrameException(message);
+    }
+
+    /**
+     * {@return whether the bytes start a TLS handshake} Read as a frame, the same bytes would announce 350 MiB before
+     * the hello, so the two cannot be confused.
+     *
+     * @param in at least two bytes
+     */
+    public static boolean beginsWithTls(ByteBuf in) {
+        int at = in.readerIndex();
+        return in.getUnsignedByte(at) == TLS_HANDSHAKE && in.getUnsignedByte(at + 1) == TLS_MAJOR_VERSION;
+    }
+}

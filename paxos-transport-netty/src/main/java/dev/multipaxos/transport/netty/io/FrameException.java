@@ -1,0 +1,30 @@
+package dev.multipaxos.transport.netty.io;
+
+import java.io.IOException;
+
+/** A protocol violation that closes the connection. The message names the violated rule. */
+public final class FrameException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private final boolean sendToPeer;
+
+    public FrameException(String message) {
+        this(message, false);
+    }
+
+    /**
+     * Creates the exception.
+     *
+     * @param message the violation, worded to follow the name of the remote side
+     * @param sendToPeer whether to send the message to the remote side even if it was not admitted
+     */
+    FrameException(String message, boolean sendToPeer) {
+        super(message);
+        this.sendToPeer = sendToPeer;
+    }
+
+    /** {@return whether to send the message to the remote side even if it was not admitted} */
+    public boolean isSentToPeer() {
+        return sendToPeer;
+    }
+}

@@ -1,0 +1,21 @@
+package dev.multipaxos.transport.netty.io;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+
+/** Extracts from a hello the identity that the certificate must prove. The layer above handles the other fields. */
+public final class HandshakeIdentity {
+
+    private HandshakeIdentity() {}
+
+    /** {@return the node id that the sender claims, or 0 for a client or an unreadable hello} */
+    public static int node(Bytes hello) {
+        try {
+            return HelloCodec.decode(hello) instanceof Hello.Member member ? member.from() : 0;
+        } catch (WireException e) {
+            return 0; // the layer above either rejects it, or understands the format and reports the node id
+        }
+    }
+}

@@ -1,0 +1,132 @@
+package dev.multipaxos.transport.netty.io;
+
+import dev.multipaxos.bytes.Bytes;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The outbound queue of one connection. Each frame is copied once, into a buffer with the other frames of its turn. A
+ * flush passes that buffer to the event loop, so a turn costs one thread handoff and one system call, however many
+ * frames it has.
+ *
+ * All methods except {@link #connected} and {@link #disconnected} are called by one thread at a time.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+public final class WriteQueue {
+
+    /** The result of offering a frame. */
+    public enum Offer {
+        QUEUED,
+        NOT_CONNECTED,
+        FULL
+    }
+
+    private static final int BUFFER_BYTES_MIN = 1_024;
+    /**
+     * A turn that sends more than this is written in several parts, because growing the buffer would copy it
+     * repeatedly.
+     */
+    private static final int BUFFER_BYTES_MAX = 256 * 1024;
+
+    private final long bytesMax;
+    private final CRC32C crc = new CRC32C();
+    /** The size of the frames that are queued but not yet written, in {@link #pending} or in the event loop. */
+    private final AtomicLong queuedBytes = new AtomicLong();
+
+    private volatile @Nullable Channel channel;
+    private @Nullable ByteBuf pending;
+    private int lastTurnBytes = BUFFER_BYTES_MIN;
+
+    public WriteQueue(long bytesMax) {
+        this.bytesMax = bytesMax;
+    }
+
+    /** Sends subsequent frames to this channel. May be called from any thread. */
+    public void connected(Channel to) {
+        channel = to;
+    }
+
+    /** Drops subsequent frames, unless another channel has replaced this one. May be called from any thread. */
+    public void disconnected(Channel from) {
+        if (channel == from) {
+            channel = null;
+        }
+    }
+
+    /** {@return whether the queue has a channel} */
+    public boolean isConnected() {
+        return channel != null;
+    }
+
+    /** {@return the number of bytes that are queued but not yet written} */
+    public long queuedBytes() {
+        return queuedBytes.get();
+    }
+
+    /** {@return whether there are frames to flush} */
+    public boolean hasPending() {
+        return pending != null;
+    }
+
+    public Offer offer(Bytes head, Bytes body) {
+        Channel to = channel;
+        if (to == null) {
+            return Offer.NOT_CONNECTED;
+        }
+        int bytes = Frame.wireBytes(head.length() + body.length());
+        if (queuedBytes.get() + bytes > bytesMax) {
+            return Offer.FULL;
+        }
+        ByteBuf into = pending;
+        if (into != null && into.readableBytes() + bytes > BUFFER_BYTES_MAX) {
+            pending = null; // The event loop owns the buffer now, even if the next allocation fails.
+            handOver(to, into);
+            into = null;
+        }
+        if (into == null) {
+            into = to.alloc().directBuffer(Math.max(bytes, lastTurnBytes));
+            pending = into;
+        }
+        queuedBytes.addAndGet(bytes);
+        Frame.write(into, crc, Frame.DATA, head, body);
+        return Offer.QUEUED;
+    }
+
+    /** Passes the offered frames to the event loop. */
+    public void flush() {
+        ByteBuf full = pending;
+        if (full == null) {
+            return;
+        }
+        pending = null;
+        Channel to = channel;
+        if (to == null) {
+            queuedBytes.addAndGet(-full.readableBytes());
+            full.release();
+            return;
+        }
+        lastTurnBytes = Math.max(BUFFER_BYTES_MIN, Math.min(BUFFER_BYTES_MAX, full.readableBytes()));
+        handOver(to, full);
+    }
+
+    /**
+     * Writes a buffer. A long turn is sent in parts while it continues, which shows the peer that this node is alive.
+     */
+    private void handOver(Channel to, ByteBuf full) {
+        int bytes = full.readableBytes(); // Read before the write, after which the event loop owns the buffer.
+        to.writeAndFlush(full).addListener(done -> queuedBytes.addAndGet(-bytes));
+    }
+
+    /** Drops the frames that were offered but not flushed. */
+    public void discard() {
+        ByteBuf full = pending;
+        if (full != null) {
+            pending = null;
+            queuedBytes.addAndGet(-full.readableBytes());
+            full.release();
+        }
+    }
+}

@@ -1,0 +1,171 @@
+package dev.multipaxos.transport.netty.server;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Caller;
+import dev.multipaxos.spi.Transport.Receiver;
+import dev.multipaxos.spi.Transport.Verdict;
+import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.transport.netty.connection.Connection;
+import dev.multipaxos.transport.netty.io.Frame;
+import dev.multipaxos.transport.netty.io.FrameException;
+import dev.multipaxos.transport.netty.io.HandshakeIdentity;
+import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.transport.netty.tls.CertificateNames;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An inbound connection. It either receives frames from a peer (all of them, or one kind), or serves a client's
+ * requests and carries the responses.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+public final class AcceptedConnection extends Connection {
+
+    private static final Bytes KINDS = Bytes.wrap(new byte[] {Frame.LONG_HELLO});
+
+    private final InboundConnections inboundConnections;
+    private final Channel channel;
+    private final Receiver receiver;
+    private final int frameBytesMax;
+    private final WriteQueue writeQueue;
+
+    private InboundConnections.@Nullable Sender sender; // null for a client, and before the handshake completes
+    private long client;
+    private Caller caller = Caller.ANYBODY; // the client's identity, set when it is admitted
+
+    AcceptedConnection(
+            InboundConnections inboundConnections,
+            Channel channel,
+            NettyOptions options,
+            Receiver receiver,
+            int frameBytesMax) {
+        super(options.handshakeDeadline(), options.pingInterval());
+        this.inboundConnections = inboundConnections;
+        this.channel = channel;
+        this.receiver = receiver;
+        this.frameBytesMax = frameBytesMax;
+        this.writeQueue = new WriteQueue(options.clientOutboundBytesMax());
+    }
+
+    @Override
+    public void onTlsFailure(String what) {
+        logWarning(remote() + " was not admitted: " + what);
+    }
+
+    @Override
+    public void onHello(ChannelHandlerContext context, Bytes hello, byte kind) throws FrameException {
+        // Authenticate first, because the receiver records the hello that it checks.
+        String authenticationError = authenticationError(HandshakeIdentity.node(hello));
+        if (authenticationError != null) {
+            reject(context, authenticationError, Bytes.EMPTY);
+            return;
+        }
+        Verdict verdict = receiver.onHello(0, remote(), hello);
+        if (verdict.refusal() != null) {
+            reject(context, verdict.refusal(), verdict.answer());
+            return;
+        }
+        authenticationError = authenticationError(verdict.node());
+        if (authenticationError != null) {
+            reject(context, authenticationError, Bytes.EMPTY);
+            return;
+        }
+        Bytes answer = receiver.hello(0);
+        if (verdict.node() != 0) {
+            sender = new InboundConnections.Sender(verdict.node(), kind);
+            inboundConnections.admitPeer(sender, this);
+        } else if (kind != Frame.HELLO) {
+            throw new FrameException("identified as a client, but sent a hello that only nodes may send");
+        } else {
+            client = inboundConnections.admitClient(this);
+            if (client == 0) {
+                reject(context, inboundConnections.clientsFull(), Bytes.EMPTY);
+                return;
+            }
+            caller = inboundConnections.caller(names());
+            writeQueue.connected(channel);
+        }
+        admit(frameBytesMax);
+        send(context, Frame.HELLO, answer);
+        if (sender != null) {
+            send(context, Frame.PONG, KINDS);
+        }
+    }
+
+    /** {@return why the remote side fails authentication as this node (0 means a client), or null if it passes} */
+    private @Nullable String authenticationError(int node) {
+        CertificateNames names = names();
+        if (names == null) {
+            return inboundConnections.plainProblem();
+        }
+        return node == 0 ? names.identityProblem() : names.problem(node);
+    }
+
+    private void reject(ChannelHandlerContext context, String why, Bytes answer) {
+        inboundConnections.warnOfRefusal(channel, remote(), "was refused", why);
+        if (answer.length() > 0) {
+            refuse(context, answer);
+        } else {
+            refuse(context, why);
+        }
+    }
+
+    /** {@return the queue of responses to this client} */
+    public WriteQueue writeQueue() {
+        return writeQueue;
+    }
+
+    /** Closes the connection after all previously queued writes. May be called from any thread. */
+    public void closeAfterAnswers() {
+        channel.eventLoop().execute(() -> closeAfterWrites(channel));
+    }
+
+    /**
+     * Closes the connection immediately. No frame is delivered after the event loop has run the close. May be called
+     * from any thread.
+     */
+    public void drop() {
+        channel.eventLoop().execute(() -> closeNow(channel));
+    }
+
+    @Override
+    public void onRefused(String reason) {
+        inboundConnections.warnOfRefusal(channel, remote(), "closed its connection", reason);
+    }
+
+    @Override
+    public void onData(Bytes frame) {
+        InboundConnections.Sender from = sender;
+        if (from == null) {
+            receiver.onClient(client, caller, frame);
+        } else if (from.hello() == Frame.BULK_HELLO) {
+            receiver.onBulk(from.node(), frame);
+        } else {
+            receiver.onPeer(from.node(), frame);
+        }
+    }
+
+    @Override
+    public void onBurstEnd() {
+        receiver.onBurstEnd();
+    }
+
+    @Override
+    public void onClosed(Channel closed, boolean wasAdmitted) {
+        if (!wasAdmitted) {
+            inboundConnections.closedUnadmitted();
+        } else if (sender != null) {
+            inboundConnections.peerClosed(sender, this);
+        } else {
+            writeQueue.disconnected(closed);
+            inboundConnections.clientClosed(client);
+            receiver.onClientClosed(client);
+        }
+    }
+
+    @Override
+    public void logWarning(String message) {
+        inboundConnections.warn(channel, remote(), message);
+    }
+}

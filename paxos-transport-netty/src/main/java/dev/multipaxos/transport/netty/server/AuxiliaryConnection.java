@@ -1,0 +1,132 @@
+package dev.multipaxos.transport.netty.server;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.io.WriteQueue;
+import io.netty.channel.Channel;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An additional connection to a node, whose frames do not delay those on the ordinary connection. It is opened on
+ * demand and closed after an idle period.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+final class AuxiliaryConnection implements PeerLink.Use {
+
+    private final byte hello;
+    private final BooleanSupplier nodeIsWanted;
+    private final long idleNanos;
+    private final EventLoops loops;
+    private final PeerLink link;
+    private volatile long usedNanos;
+    private @Nullable ScheduledFuture<?> idleCheck; // owned by the event loop
+    private boolean closed; // guarded by this
+
+    /**
+     * Creates the link without connecting.
+     * @param shared the resources shared with the other links
+     * @param node the node's id
+     * @param address the node's address
+     * @param hello the frame kind of the link's hello
+     * @param queuedBytesMax the maximum number of bytes queued for sending
+     * @param nodeIsWanted returns whether the node should be connected at all
+     */
+    AuxiliaryConnection(
+            PeerLink.Shared shared,
+            int node,
+            HostPort address,
+            byte hello,
+            long queuedBytesMax,
+            BooleanSupplier nodeIsWanted) {
+        this.hello = hello;
+        this.nodeIsWanted = nodeIsWanted;
+        loops = shared.loops();
+        usedNanos = loops.nanoTime();
+        idleNanos = shared.options().bulkIdle().toNanos();
+        link = new PeerLink(shared, node, address, queuedBytesMax, this);
+    }
+
+    /** As {@link PeerLink#moveTo}. */
+    void moveTo(HostPort newAddress) {
+        link.moveTo(newAddress);
+    }
+
+    /** As {@link PeerLink#end}. */
+    void end() {
+        link.end();
+    }
+
+    /** {@return the queue of outbound frames} */
+    WriteQueue writeQueue() {
+        return link.writeQueue();
+    }
+
+    /**
+     * Resets the idle timer and starts connecting if necessary. Returns whether frames can be sent. May be called from
+     * any thread.
+     */
+    boolean use() {
+        usedNanos = loops.nanoTime();
+        if (link.writeQueue().isConnected()) {
+            return true;
+        }
+        link.start();
+        return false;
+    }
+
+    /**
+     * Sends a frame immediately, or starts connecting so that a later attempt can succeed. Returns whether the frame
+     * was queued. May be called from any thread.
+     */
+    synchronized boolean send(Bytes head, Bytes body) {
+        if (closed || !use()) {
+            return false;
+        }
+        WriteQueue.Offer offer = link.writeQueue().offer(head, body);
+        link.writeQueue().flush();
+        return offer == WriteQueue.Offer.QUEUED;
+    }
+
+    /** Stops sending and connecting permanently. May be called from any thread. */
+    void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        link.close();
+    }
+
+    @Override
+    public byte hello() {
+        return hello;
+    }
+
+    @Override
+    public boolean isWanted() {
+        return nodeIsWanted.getAsBoolean() && loops.nanoTime() - usedNanos < idleNanos;
+    }
+
+    @Override
+    public void connected(Channel channel) {
+        idleCheck = channel.eventLoop()
+                .scheduleAtFixedRate(
+                        () -> {
+                            if (!isWanted() && link.writeQueue().queuedBytes() == 0) {
+                                channel.close();
+                            }
+                        },
+                        idleNanos,
+                        idleNanos,
+                        TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    public void disconnected() {
+        if (idleCheck != null) {
+            idleCheck.cancel(false);
+        }
+    }
+}

@@ -1,0 +1,178 @@
+package dev.multipaxos.transport.netty.server;
+
+import dev.multipaxos.spi.Authorizer;
+import dev.multipaxos.spi.Caller;
+import dev.multipaxos.spi.Transport.Receiver;
+import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tracks the inbound connections. Its methods are called by every event loop and by the sending thread. */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+public final class InboundConnections extends ChannelInitializer<Channel> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(InboundConnections.class);
+
+    /** The maximum number of connections with an unfinished handshake. Only an attacker would open more. */
+    private static final int HANDSHAKES_MAX = 1_024;
+
+    /** Identifies a peer connection by the node and the kind of hello frame that opened it. */
+    record Sender(int node, byte hello) {}
+
+    private final NettyOptions options;
+    private final Receiver receiver;
+    private final int frameBytesMax;
+    private final RateLimitedWarnings rateLimitedWarnings;
+    private final @Nullable Certificates certificates; // null if TLS is off
+    private final @Nullable Authorizer authorizer; // null if clients are unrestricted
+    private final IntConsumer onPeerAdmitted;
+
+    private final Set<Channel> open = ConcurrentHashMap.newKeySet();
+    private final ConcurrentHashMap<Sender, AcceptedConnection> peers = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Long, AcceptedConnection> clients = new ConcurrentHashMap<>();
+    private final AtomicInteger clientCount = new AtomicInteger();
+    private final AtomicInteger handshakeCount = new AtomicInteger();
+    private final AtomicLong lastClient = new AtomicLong();
+    private volatile boolean closed;
+
+    public InboundConnections(
+            NettyOptions options,
+            Receiver receiver,
+            int frameBytesMax,
+            RateLimitedWarnings rateLimitedWarnings,
+            @Nullable Certificates certificates,
+            @Nullable Authorizer authorizer,
+            IntConsumer onPeerAdmitted) {
+        this.options = options;
+        this.receiver = receiver;
+        this.frameBytesMax = frameBytesMax;
+        this.rateLimitedWarnings = rateLimitedWarnings;
+        this.certificates = certificates;
+        this.authorizer = authorizer;
+        this.onPeerAdmitted = onPeerAdmitted;
+    }
+
+    @Override
+    protected void initChannel(Channel channel) {
+        open.add(channel);
+        channel.closeFuture().addListener(ended -> open.remove(channel));
+        if (closed) { // Checked after the add, so either closeAll sees the channel or this thread sees the flag.
+            channel.close();
+        } else if (handshakeCount.incrementAndGet() > HANDSHAKES_MAX) {
+            handshakeCount.decrementAndGet();
+            warn(
+                    channel,
+                    "",
+                    "more than " + HANDSHAKES_MAX + " connections are waiting for their handshake; closed the newest");
+            channel.close();
+        } else {
+            new AcceptedConnection(this, channel, options, receiver, frameBytesMax)
+                    .installAccepted(channel, certificates);
+        }
+    }
+
+    /** Registers a peer connection and closes an older one of the same node and kind, which may be half-open. */
+    void admitPeer(Sender sender, AcceptedConnection connection) {
+        handshakeCount.decrementAndGet();
+        AcceptedConnection older = peers.put(sender, connection);
+        if (older != null) {
+            older.drop();
+        }
+        onPeerAdmitted.accept(sender.node());
+    }
+
+    /** {@return the id of the new client, or 0 if the client limit is reached} */
+    long admitClient(AcceptedConnection connection) {
+        if (clientCount.incrementAndGet() > options.clientConnectionsMax()) {
+            clientCount.decrementAndGet();
+            return 0;
+        }
+        handshakeCount.decrementAndGet();
+        long id = lastClient.incrementAndGet();
+        clients.put(id, connection);
+        return id;
+    }
+
+    /** {@return why a plaintext connection is refused, or null if plaintext is allowed} */
+    @Nullable
+    String plainProblem() {
+        return certificates == null || certificates.plainToo()
+                ? null
+                : "this port requires TLS, but the connection is plaintext: the connecting side needs"
+                        + " a certificate (NettyTransport.tls, PaxosClient.Builder.tls)";
+    }
+
+    /** {@return the refusal message for a client that exceeds the client limit} */
+    String clientsFull() {
+        return "this node already serves " + options.clientConnectionsMax()
+                + " clients (option clientConnectionsMax): try another member, or try again later";
+    }
+
+    /** {@return the client identity that is passed to the receiver with each of the client's frames} */
+    Caller caller(@Nullable CertificateNames names) {
+        return authorizer == null ? Caller.ANYBODY : new Caller(names == null ? "" : names.client(), authorizer);
+    }
+
+    public @Nullable AcceptedConnection client(long id) {
+        return clients.get(id);
+    }
+
+    /**
+     * Unregisters a client so that no more frames are queued for it. Returns its connection, or null if it is unknown.
+     */
+    public @Nullable AcceptedConnection forgetClient(long id) {
+        return clients.remove(id);
+    }
+
+    /** Closes all connections and waits until they are closed. New connections are rejected from then on. */
+    void closeAll() {
+        closed = true;
+        open.forEach(Channel::close); // in parallel, because each TLS connection sends a close notification
+        for (Channel channel : open) {
+            channel.closeFuture().awaitUninterruptibly();
+        }
+    }
+
+    void peerClosed(Sender sender, AcceptedConnection connection) {
+        peers.remove(sender, connection);
+    }
+
+    void clientClosed(long id) {
+        clients.remove(id);
+        clientCount.decrementAndGet();
+    }
+
+    /** Records that a connection closed before its handshake completed. */
+    void closedUnadmitted() {
+        handshakeCount.decrementAndGet();
+    }
+
+    void warnOfRefusal(Channel channel, String remote, String what, String reason) {
+        rateLimitedWarnings.refusal(remote, what, reason, task -> inAMinute(channel, task));
+    }
+
+    void warn(Channel channel, String remote, String message) {
+        rateLimitedWarnings.unknownPeer(remote, message, task -> inAMinute(channel, task));
+    }
+
+    /** Schedules the task on the channel's event loop. The channel itself may already be closed. */
+    private static void inAMinute(Channel channel, Runnable task) {
+        try {
+            channel.eventLoop().schedule(task, 1, TimeUnit.MINUTES);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the transport is closed: {}", e.getMessage());
+        }
+    }
+}

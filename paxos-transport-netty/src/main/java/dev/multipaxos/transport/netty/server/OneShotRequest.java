@@ -1,0 +1,253 @@
+package dev.multipaxos.transport.netty.server;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Transport.Answer;
+import dev.multipaxos.transport.netty.connection.Connection;
+import dev.multipaxos.transport.netty.io.Frame;
+import dev.multipaxos.transport.netty.io.HandshakeIdentity;
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoop;
+import java.net.InetSocketAddress;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A single request to an address, sent as a client. If a name resolves to several addresses, each is tried until one
+ * accepts the connection.
+ *
+ * <p>Owned by one event loop.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+public final class OneShotRequest {
+
+    private final PeerLink.Shared shared;
+    private final HostPort to;
+    private final Bytes hello;
+    private final Bytes body;
+    private final int frameBytesMax;
+    private final Answer answer;
+    private final Consumer<OneShotRequest> onEnd;
+    private final EventLoop loop;
+
+    private @Nullable InetSocketAddress first; // the first address that was tried
+    private @Nullable Channel channel;
+    private @Nullable ScheduledFuture<?> limit;
+    private boolean ended;
+    private boolean withoutTls; // applies to the next attempt
+
+    /**
+     * Creates the request without sending it.
+     *
+     * @param shared the resources shared with the peer connections
+     * @param to the destination
+     * @param hello the handshake message
+     * @param body the request frame
+     * @param frameBytesMax the maximum size of the response
+     * @param answer receives the outcome on the event loop
+     * @param onEnd is called just before the outcome is delivered
+     */
+    public OneShotRequest(
+            PeerLink.Shared shared,
+            HostPort to,
+            Bytes hello,
+            Bytes body,
+            int frameBytesMax,
+            Answer answer,
+            Consumer<OneShotRequest> onEnd) {
+        this.shared = shared;
+        this.to = to;
+        this.hello = hello;
+        this.body = body;
+        this.frameBytesMax = frameBytesMax;
+        this.answer = answer;
+        this.onEnd = onEnd;
+        this.loop = shared.loops().next();
+    }
+
+    /**
+     * Sends the request. The whole exchange is limited to the connect timeout plus the handshake timeout. May be called
+     * from any thread.
+     */
+    public void ask() {
+        long millis = 2 * shared.options().handshakeDeadline().toMillis();
+        loop.execute(() -> {
+            limit = loop.schedule(() -> giveUp("no response within " + millis + " ms"), millis, TimeUnit.MILLISECONDS);
+            resolveAndConnect(0, "");
+        });
+    }
+
+    /** Fails the request because the transport is closing. May be called from any thread. */
+    public void close() {
+        loop.execute(() -> giveUp("this node's transport was closed before a response arrived"));
+    }
+
+    private void resolveAndConnect(int attempt, String lastError) {
+        shared.resolver().resolve(to, attempt, loop, (address, failure) -> {
+            if (address == null) {
+                giveUp("its name cannot be resolved" + (failure == null ? "" : ": " + failure.getMessage()));
+            } else if (address.equals(first)) {
+                giveUp("it cannot be reached: " + lastError);
+            } else if (!ended) {
+                first = first == null ? address : first;
+                connect(address, attempt);
+            }
+        });
+    }
+
+    private void connect(InetSocketAddress address, int attempt) {
+        shared.loops()
+                .client(loop, shared.options().handshakeDeadline(), new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel outbound) {
+                        channel = outbound;
+                        new RequestConnection(address, attempt)
+                                .installOutbound(outbound, withoutTls ? null : shared.certificates());
+                    }
+                })
+                .connect(address)
+                .addListener(done -> {
+                    if (!done.isSuccess() && !ended) {
+                        resolveAndConnect(
+                                attempt + 1, String.valueOf(done.cause().getMessage()));
+                    }
+                });
+    }
+
+    /** Marks the request as complete. Returns whether it was still pending. */
+    private boolean end() {
+        if (ended) {
+            return false;
+        }
+        ended = true;
+        if (limit != null) {
+            limit.cancel(false);
+        }
+        onEnd.accept(this);
+        return true;
+    }
+
+    /** Fails the request. The caller is responsible for closing the connection. */
+    private void fail(String why) {
+        if (end()) {
+            answer.failed(to + ": " + why);
+        }
+    }
+
+    private void giveUp(String why) {
+        if (end()) {
+            closeConnection();
+            answer.failed(to + ": " + why);
+        }
+    }
+
+    private void closeConnection() {
+        Channel outbound = channel;
+        if (outbound != null) {
+            outbound.close();
+        }
+    }
+
+    /** The connection that carries the request. */
+    private final class RequestConnection extends Connection {
+
+        private final InetSocketAddress address;
+        private final int attempt;
+        private boolean retriesInPlaintext;
+
+        RequestConnection(InetSocketAddress address, int attempt) {
+            super(shared.options().handshakeDeadline(), shared.options().pingInterval());
+            this.address = address;
+            this.attempt = attempt;
+        }
+
+        @Override
+        public boolean fallsBackToPlaintext() {
+            Certificates certificates = shared.certificates();
+            retriesInPlaintext = certificates != null && certificates.plainToo();
+            withoutTls = retriesInPlaintext;
+            return retriesInPlaintext;
+        }
+
+        @Override
+        public void onOpen(ChannelHandlerContext context) {
+            CertificateNames names = names();
+            String problem = names == null ? null : names.noNode();
+            if (problem != null) {
+                fail(problem);
+                refuse(context, problem);
+                return;
+            }
+            send(context, Frame.HELLO, hello);
+        }
+
+        @Override
+        public void onHello(ChannelHandlerContext context, Bytes theirs, byte kind) {
+            int claimedNode = HandshakeIdentity.node(theirs);
+            CertificateNames names = names();
+            String unproved = names == null || claimedNode == 0 ? null : names.problem(claimedNode);
+            if (unproved != null) {
+                fail(unproved);
+                refuse(context, unproved);
+                return;
+            }
+            String refusal = refusal(theirs);
+            if (refusal != null) {
+                onRefused(refusal);
+                closeNow(context.channel());
+                return;
+            }
+            admit(frameBytesMax);
+            ping();
+            send(context, Frame.DATA, body);
+        }
+
+        /** {@return the reason if the member's hello is a refusal, otherwise null} */
+        private @Nullable String refusal(Bytes theirs) {
+            try {
+                return HelloCodec.decode(theirs) instanceof Hello.Refusal refusal ? refusal.reason() : null;
+            } catch (WireException e) {
+                return null; // the response will identify the remote side
+            }
+        }
+
+        @Override
+        public void onRefused(String reason) {
+            fail("it refused the connection: " + reason);
+        }
+
+        @Override
+        public void onData(Bytes frame) {
+            if (end()) {
+                closeConnection();
+                answer.answered(frame);
+            }
+        }
+
+        @Override
+        public void onBurstEnd() {}
+
+        @Override
+        public void onClosed(Channel closed, boolean wasAdmitted) {
+            if (retriesInPlaintext && !ended) {
+                connect(address, attempt);
+            } else {
+                fail("it closed the connection before responding");
+            }
+        }
+
+        @Override
+        public void logWarning(String message) {
+            fail(message);
+        }
+    }
+}

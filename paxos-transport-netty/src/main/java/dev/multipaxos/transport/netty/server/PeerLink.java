@@ -1,0 +1,386 @@
+package dev.multipaxos.transport.netty.server;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.spi.Transport.Receiver;
+import dev.multipaxos.spi.Transport.Verdict;
+import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.transport.netty.connection.Connection;
+import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.transport.netty.io.Frame;
+import dev.multipaxos.transport.netty.io.FrameException;
+import dev.multipaxos.transport.netty.io.HandshakeIdentity;
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.io.Resolver;
+import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.wire.PeerText;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoop;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An outbound connection that carries frames to one node. It reconnects after a loss for as long as it is wanted. That
+ * node's frames arrive on the connections that it opens itself, so neither side has to choose between two connections.
+ *
+ * All state except the {@link #writeQueue} is owned by one event loop.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
+public final class PeerLink {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
+    /**
+     * The maximum number of distinct failure reasons that are remembered so that each is logged only once. Further
+     * reasons are logged every time.
+     */
+    private static final int REASONS_MAX = 16;
+
+    /** The resources that the links of one transport share. */
+    public record Shared(
+            NettyOptions options,
+            EventLoops loops,
+            Resolver resolver,
+            Receiver receiver,
+            @Nullable Certificates certificates) {}
+
+    /** The owner of a link, which defines its purpose. Its methods are called on the link's event loop. */
+    interface Use {
+        /** {@return the frame kind of the link's hello} */
+        byte hello();
+
+        /** {@return whether the link should reconnect} */
+        boolean isWanted();
+
+        /** Called when frames can be sent. */
+        void connected(Channel channel);
+
+        /** Called when the node announces the highest frame kind that it accepts. */
+        default void onHighestFrameKind(byte kind) {}
+
+        /** Called when frames can no longer be sent. */
+        void disconnected();
+    }
+
+    private final Shared shared;
+    private final Use use;
+    private final int node;
+    private final EventLoop loop;
+    private final WriteQueue writeQueue;
+    private final Set<String> reasonsLogged = new LinkedHashSet<>();
+
+    private HostPort address;
+    private @Nullable Channel channel;
+    private @Nullable ScheduledFuture<?> reconnectTask;
+    private int failures;
+    private boolean refused;
+    private boolean withoutTls; // applies to the next attempt
+    private boolean started;
+    private boolean closed;
+    private long admittedNanos;
+
+    PeerLink(Shared shared, int node, HostPort address, long outboundBytesMax, Use use) {
+        this.shared = shared;
+        this.use = use;
+        this.node = node;
+        this.address = address;
+        this.loop = shared.loops().next();
+        this.writeQueue = new WriteQueue(outboundBytesMax);
+    }
+
+    /** {@return the queue of frames to the node} */
+    WriteQueue writeQueue() {
+        return writeQueue;
+    }
+
+    /** Starts connecting, unless the link is already started. May be called from any thread. */
+    void start() {
+        loop.execute(() -> {
+            if (!started) {
+                started = true;
+                resolveAndConnect();
+            }
+        });
+    }
+
+    /** Changes the node's address. May be called from any thread. */
+    void moveTo(HostPort newAddress) {
+        loop.execute(() -> {
+            if (newAddress.equals(address)) {
+                return;
+            }
+            address = newAddress;
+            reasonsLogged.clear();
+            failures = 0;
+            Channel old = channel;
+            if (old != null) {
+                old.close(); // The close handler connects to the new address.
+            } else {
+                reconnectNow();
+            }
+        });
+    }
+
+    /**
+     * Skips the remaining backoff, because the node has just connected to this one and is therefore up. May be called
+     * from any thread.
+     */
+    void nudge() {
+        loop.execute(() -> {
+            if (!refused) {
+                reconnectNow();
+            }
+        });
+    }
+
+    /** Closes the link permanently. May be called from any thread. */
+    void close() {
+        loop.execute(() -> {
+            closed = true;
+            closeConnection();
+        });
+    }
+
+    /**
+     * Closes the connection and resets the failure history. The link reconnects if {@link Use#isWanted} returns true.
+     * May be called from any thread.
+     */
+    void end() {
+        loop.execute(() -> {
+            reasonsLogged.clear();
+            failures = 0;
+            refused = false;
+            closeConnection();
+        });
+    }
+
+    private void closeConnection() {
+        Channel open = channel;
+        if (open != null) {
+            open.close(); // The close handler decides whether to reconnect.
+        } else if (reconnectTask != null && reconnectTask.cancel(false)) {
+            scheduleReconnect(0);
+        }
+    }
+
+    private void reconnectNow() {
+        if (reconnectTask != null && reconnectTask.cancel(false)) {
+            resolveAndConnect();
+        }
+    }
+
+    private void resolveAndConnect() {
+        reconnectTask = null;
+        if (isOver()) {
+            return;
+        }
+        HostPort to = address;
+        shared.resolver().resolve(to, failures, loop, (socketAddress, failure) -> {
+            if (!to.equals(address)) {
+                resolveAndConnect(); // The address changed during the lookup.
+            } else if (socketAddress != null) {
+                connect(to, socketAddress);
+            } else {
+                unreachable(to, "its name cannot be resolved" + (failure == null ? "" : ": " + failure.getMessage()));
+            }
+        });
+    }
+
+    /** {@return whether the link is no longer needed} In that case it stops and can be started again. */
+    private boolean isOver() {
+        if (closed || !use.isWanted()) {
+            started = false;
+        }
+        return !started;
+    }
+
+    private void connect(HostPort to, InetSocketAddress socketAddress) {
+        if (isOver()) {
+            return;
+        }
+        PeerConnection outbound = new PeerConnection(to, withoutTls ? null : shared.certificates());
+        withoutTls = false;
+        shared.loops()
+                .client(loop, shared.options().handshakeDeadline(), outbound.initializer())
+                .connect(socketAddress)
+                .addListener(done -> {
+                    if (!done.isSuccess()) {
+                        channel = null;
+                        unreachable(to, String.valueOf(done.cause().getMessage()));
+                    }
+                });
+    }
+
+    private void unreachable(HostPort to, String reason) {
+        if (isOver()) {
+            return;
+        }
+        logOnce(
+                reason,
+                () -> LOG.info("node {} at {} cannot be reached, retrying: {}", node, to, PeerText.oneLine(reason)));
+        scheduleReconnect(backOffNanos());
+    }
+
+    private void refusal(HostPort to, String reason) {
+        refused = true;
+        logOnce(
+                Connection.withoutLocalPort(channel, reason),
+                () -> LOG.warn("no connection to node {} at {}: {}", node, to, PeerText.oneLine(reason)));
+    }
+
+    private void logOnce(String reason, Runnable log) {
+        if (!reasonsLogged.contains(reason)) {
+            if (reasonsLogged.size() < REASONS_MAX) {
+                reasonsLogged.add(reason);
+            }
+            log.run();
+        }
+    }
+
+    private long backOffNanos() {
+        long min = shared.options().reconnectMin().toNanos();
+        long max = shared.options().reconnectMax().toNanos();
+        long pause = refused ? max : Backoff.delay(min, max, failures);
+        failures++;
+        return Backoff.jitter(pause);
+    }
+
+    private void scheduleReconnect(long pauseNanos) {
+        if (!isOver()) {
+            reconnectTask = loop.schedule(this::resolveAndConnect, pauseNanos, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    /** One connection that this link opened. */
+    private final class PeerConnection extends Connection {
+
+        private final HostPort to;
+        private final @Nullable Certificates certificates;
+
+        PeerConnection(HostPort to, @Nullable Certificates certificates) {
+            super(shared.options().handshakeDeadline(), shared.options().pingInterval());
+            this.to = to;
+            this.certificates = certificates;
+        }
+
+        ChannelInitializer<Channel> initializer() {
+            return new ChannelInitializer<>() {
+                @Override
+                protected void initChannel(Channel outbound) {
+                    channel = outbound;
+                    installOutbound(outbound, certificates);
+                }
+            };
+        }
+
+        @Override
+        public boolean fallsBackToPlaintext() {
+            withoutTls = certificates != null && certificates.plainToo();
+            return withoutTls;
+        }
+
+        @Override
+        public void onOpen(ChannelHandlerContext context) {
+            if (!authenticate(context, node)) {
+                return;
+            }
+            context.writeAndFlush(
+                    Frame.encode(context.alloc(), use.hello(), shared.receiver().hello(node)));
+        }
+
+        /**
+         * {@return whether the peer's certificate identifies the given node} If it does not, the connection is refused.
+         */
+        private boolean authenticate(ChannelHandlerContext context, int expectedNode) {
+            CertificateNames names = names();
+            String problem = names == null ? null : names.problem(expectedNode);
+            if (problem != null) {
+                refusal(to, problem);
+                refuse(context, problem);
+            }
+            return problem == null;
+        }
+
+        @Override
+        public void onHello(ChannelHandlerContext context, Bytes hello, byte kind) {
+            int claimedNode = HandshakeIdentity.node(hello);
+            if (claimedNode != 0 && !authenticate(context, claimedNode)) {
+                return;
+            }
+            Verdict verdict = shared.receiver().onHello(node, remote(), hello);
+            String reason = verdict.refusal();
+            if (reason == null && verdict.node() != node) {
+                reason = "connected to the address of node " + node + ", but found "
+                        + (verdict.node() == 0 ? "a client" : "node " + verdict.node())
+                        + ": check the members' addresses";
+            }
+            if (reason != null) {
+                refusal(to, reason);
+                refuse(context, reason);
+                return;
+            }
+            admit(Frame.HELLO_BYTES_MAX);
+            if (!reasonsLogged.isEmpty()) {
+                LOG.info("node {} at {} is reachable", node, to);
+                reasonsLogged.clear();
+            }
+            refused = false;
+            admittedNanos = shared.loops().nanoTime();
+            ping();
+            writeQueue.connected(context.channel());
+            use.connected(context.channel());
+        }
+
+        @Override
+        public void onPong(Bytes kind) {
+            if (kind.length() > 0) {
+                use.onHighestFrameKind(kind.get(0));
+            }
+        }
+
+        @Override
+        public void onRefused(String reason) {
+            refusal(to, "it refused the connection: " + reason);
+        }
+
+        @Override
+        public void onData(Bytes frame) throws FrameException {
+            throw new FrameException("sent data on a connection that it did not open, where it may only respond");
+        }
+
+        @Override
+        public void onBurstEnd() {}
+
+        @Override
+        public void onClosed(Channel ended, boolean wasAdmitted) {
+            writeQueue.disconnected(ended);
+            channel = null;
+            if (wasAdmitted
+                    && shared.loops().nanoTime() - admittedNanos
+                            > shared.options().reconnectMax().toNanos()) {
+                failures = 0; // The connection was stable, so reset the backoff.
+            }
+            scheduleReconnect(backOffNanos());
+            if (wasAdmitted) {
+                if (!closed && use.isWanted()) {
+                    LOG.info("lost the connection to node {} at {}; reconnecting", node, to);
+                }
+                use.disconnected();
+            }
+        }
+
+        @Override
+        public void logWarning(String message) {
+            logOnce(message, () -> LOG.warn("connection to node {}: {}", node, PeerText.oneLine(message)));
+        }
+    }
+}

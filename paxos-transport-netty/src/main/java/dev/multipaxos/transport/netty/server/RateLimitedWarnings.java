@@ -1,0 +1,87 @@
+package dev.multipaxos.transport.netty.server;
+
+import dev.multipaxos.wire.PeerText;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+
+/**
+ * Rate-limits warnings about remote connections, so that a remote party with access to the port cannot fill the disk.
+ * Each kind of warning is logged once per minute, followed by a count of the suppressed ones. Suppressed warnings are
+ * logged at DEBUG. Thread-safe.
+ */
+public final class RateLimitedWarnings {
+
+    /** The maximum number of kinds. Further kinds count as one, because a remote party can vary the text each time. */
+    private static final int KINDS_MAX = 20;
+
+    private static final String OTHERS = "";
+    private static final Pattern NUMBER = Pattern.compile("\\b[0-9a-f]*[0-9][0-9a-f]*\\b");
+
+    /** The warnings suppressed in the minute after a logged warning. */
+    private static final class SuppressedWarnings {
+        private long count;
+        private String last = "";
+    }
+
+    private final Logger log;
+    private final Map<String, SuppressedWarnings> kinds =
+            new HashMap<>(); // the kinds that were logged within the last minute
+
+    public RateLimitedWarnings(Logger log) {
+        this.log = log;
+    }
+
+    /**
+     * Warns about a connection that is probably not from a node or client. Warnings that differ only in the address or
+     * in numbers are of the same kind.
+     * @param remote the remote address
+     * @param what the message, which may contain the address
+     * @param inAMinute runs a task a minute later, or never if the transport is closed
+     */
+    void unknownPeer(String remote, String what, Consumer<Runnable> inAMinute) {
+        warn(NUMBER.matcher(what.replace(remote, "")).replaceAll("#"), what, inAMinute);
+    }
+
+    /**
+     * Warns that a node or client was refused, or refused this node. Each combination of host and reason is a separate
+     * kind.
+     * @param remote the remote address, whose port may differ each time
+     * @param what the event, phrased to follow the address
+     * @param reason the reason, which may contain the address
+     * @param inAMinute runs a task a minute later, or never if the transport is closed
+     */
+    void refusal(String remote, String what, String reason, Consumer<Runnable> inAMinute) {
+        String host = remote.substring(0, Math.max(0, remote.lastIndexOf(':')));
+        warn(host + " " + what + reason.replace(remote, ""), remote + " " + what + ": " + reason, inAMinute);
+    }
+
+    private synchronized void warn(String alike, String text, Consumer<Runnable> inAMinute) {
+        String message = PeerText.oneLine(text);
+        String kind = kinds.containsKey(alike) || kinds.size() < KINDS_MAX ? alike : OTHERS;
+        SuppressedWarnings suppressedWarnings = kinds.get(kind);
+        if (suppressedWarnings != null) {
+            suppressedWarnings.count++;
+            suppressedWarnings.last = message;
+            log.debug(message);
+            return;
+        }
+        log.warn(message);
+        kinds.put(kind, new SuppressedWarnings());
+        inAMinute.accept(() -> logSummary(kind, inAMinute));
+    }
+
+    private synchronized void logSummary(String kind, Consumer<Runnable> inAMinute) {
+        SuppressedWarnings suppressedWarnings = kinds.remove(kind);
+        if (suppressedWarnings != null && suppressedWarnings.count > 0) {
+            log.warn(
+                    "suppressed {} similar warnings in the last minute; the latest: {}",
+                    suppressedWarnings.count,
+                    suppressedWarnings.last);
+            kinds.put(kind, new SuppressedWarnings());
+            inAMinute.accept(() -> logSummary(kind, inAMinute));
+        }
+    }
+}

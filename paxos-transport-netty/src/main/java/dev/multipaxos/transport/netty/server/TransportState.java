@@ -1,0 +1,106 @@
+package dev.multipaxos.transport.netty.server;
+
+import dev.multipaxos.spi.Transport.Receiver;
+import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.transport.netty.io.HandshakeIdentity;
+import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.io.Resolver;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * The state of a transport between start and close.
+ *
+ * @param listening the server channel
+ * @param inboundConnections the inbound connections
+ * @param links the resources shared by the outbound connections
+ */
+public record TransportState(Channel listening, InboundConnections inboundConnections, PeerLink.Shared links) {
+
+    private static final Logger LOG = LoggerFactory.getLogger("dev.multipaxos.transport.netty.NettyTransport");
+
+    /**
+     * Starts listening on an address.
+     *
+     * @param inboundConnections handles inbound connections
+     * @param certificates the TLS context, or null for plaintext
+     * @throws IOException if listening fails; the message names the address, and all resources are released
+     */
+    public static TransportState start(
+            HostPort address,
+            NettyOptions options,
+            Receiver receiver,
+            InboundConnections inboundConnections,
+            @Nullable Certificates certificates)
+            throws IOException {
+        InetSocketAddress local = new InetSocketAddress(address.host(), address.port());
+        if (local.isUnresolved()) {
+            throw new IOException("cannot listen on " + address + ": its name cannot be resolved");
+        }
+        EventLoops loops = new EventLoops(options.eventLoopThreads(), options.nativeEpoll(), "paxos-netty", Level.INFO);
+        ChannelFuture bound = loops.server(inboundConnections).bind(local).awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            loops.close();
+            throw new IOException(
+                    "cannot listen on " + address + ": " + bound.cause().getMessage(), bound.cause());
+        }
+        if (certificates != null) {
+            try {
+                certificates.begin(() -> HandshakeIdentity.node(receiver.hello(0)));
+            } catch (Throwable failure) { // for example, a thread cannot be created
+                loops.close();
+                certificates.close();
+                throw failure;
+            }
+        }
+        if (!local.getAddress().isLoopbackAddress()) {
+            warnOfPlaintext(address, certificates);
+        }
+        Resolver resolver = new Resolver("paxos-netty-resolver");
+        return new TransportState(
+                bound.channel(),
+                inboundConnections,
+                new PeerLink.Shared(options, loops, resolver, receiver, certificates));
+    }
+
+    private static void warnOfPlaintext(HostPort address, @Nullable Certificates certificates) {
+        if (certificates == null || certificates.plainToo()) {
+            LOG.warn(
+                    "connections to {} do not require TLS: anyone who can reach this port can read and"
+                            + " change all data, as a client or by impersonating a member. Keep the port inside a"
+                            + " trusted network, or {}",
+                    address,
+                    certificates == null
+                            ? "give all members certificates (NettyTransport.tls)"
+                            : "start without Tls.withPlainToo once all members and clients have certificates");
+        }
+    }
+
+    /** {@return the listening port} */
+    public int port() {
+        return ((InetSocketAddress) listening.localAddress()).getPort();
+    }
+
+    public EventLoops loops() {
+        return links.loops();
+    }
+
+    /** Joins all threads. Outbound connections and requests must have been stopped before. */
+    public void close() {
+        inboundConnections.closeAll();
+        links.resolver().close();
+        loops().close();
+        Certificates certificates = links.certificates();
+        if (certificates != null) {
+            certificates.close();
+        }
+    }
+}

@@ -1,0 +1,250 @@
+package dev.multipaxos.transport.netty.tls;
+
+import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.wire.PeerText;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntSupplier;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The certificates of a node or client. This class creates TLS handlers, extracts the identities from peer
+ * certificates, and reloads the files when they change. An existing connection keeps the certificates that it started
+ * with.
+ *
+ * Thread-safe. Only one thread polls the files.
+ */
+public final class Certificates implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Certificates.class);
+
+    /** The maximum wait for the TLS close notification to be flushed to a peer that does not read it. */
+    private static final long CLOSE_NOTIFY_MILLIS_MAX = 500;
+
+    private final TlsSettings settings;
+    private final TlsThreads threads;
+    private final ExpiryWarnings warnings = new ExpiryWarnings(LOG);
+    private volatile LoadedTlsContext loadedTlsContext;
+    private volatile CertificateStatus status;
+    private volatile @Nullable ReconnectProbe probe; // null for a client
+
+    // The following fields are owned by the thread that polls the files.
+    private List<byte[]> contents;
+    private String lastError = ""; // the error of the last poll
+    private boolean startedWithFlaw; // Only the initial files can be flawed; a reload rejects flawed files.
+    private IntSupplier node = () -> 0;
+    private String loggedError = ""; // the last error that was logged
+
+    /**
+     * Reads the files.
+     * @param settings the TLS configuration, which names the files
+     * @param threadNames the name for the threads that do the slow TLS work
+     * @throws IOException if a file is invalid; the message names the file and the remedy
+     */
+    public Certificates(TlsSettings settings, String threadNames) throws IOException {
+        this.settings = settings;
+        this.threads = new TlsThreads(threadNames);
+        this.contents = contents();
+        this.loadedTlsContext = LoadedTlsContext.of(settings.files(), contents);
+        this.status = new CertificateStatus(validity(loadedTlsContext, settings.files()), "");
+    }
+
+    private static List<CertificateStatus.Certificate> validity(LoadedTlsContext loaded, TlsFiles files) {
+        Credentials credentials = loaded.credentials();
+        return credentials.trustPath().stream()
+                .map(certificate -> new CertificateStatus.Certificate(
+                        CertificateNames.subject(certificate) + " in "
+                                + (credentials.chain().contains(certificate)
+                                        ? files.certificateFile()
+                                        : files.authorityFile()),
+                        certificate.getNotBefore().toInstant().toEpochMilli(),
+                        certificate.getNotAfter().toInstant().toEpochMilli()))
+                .toList();
+    }
+
+    /** {@return the certificates in use, and why the files would not work after a restart} It does not block. */
+    public CertificateStatus status() {
+        return status;
+    }
+
+    /** Expiry is not reported as a problem of the files, because the node detects it from the dates. */
+    private void publishStatus() {
+        List<CertificateStatus.Certificate> certificates = validity(loadedTlsContext, settings.files());
+        long now = System.currentTimeMillis();
+        boolean datesAreValid =
+                certificates.stream().allMatch(each -> each.notBeforeMillis() <= now && now < each.notAfterMillis());
+        String problem = loggedError;
+        if (problem.isEmpty() && startedWithFlaw && datesAreValid) {
+            String flaw = flaw(loadedTlsContext);
+            problem = flaw == null
+                    ? ""
+                    : "other members refuse the certificate in "
+                            + settings.files().certificateFile() + ": " + flaw;
+        }
+        ReconnectProbe peers = probe;
+        status = new CertificateStatus(
+                certificates, problem.isEmpty() && datesAreValid && peers != null ? peers.problem() : problem);
+    }
+
+    /** Sets the probe that checks the peers after each reload. */
+    public void checkPeersWith(ReconnectProbe peers) {
+        probe = peers;
+    }
+
+    private List<byte[]> contents() throws IOException {
+        List<byte[]> read = new ArrayList<>();
+        for (Path file : settings.files().paths()) {
+            try {
+                read.add(Files.readAllBytes(file));
+            } catch (IOException e) {
+                throw new IOException("cannot read the TLS file " + file + ": " + e, e);
+            }
+        }
+        return read;
+    }
+
+    /**
+     * Logs any problem with the certificates, and starts polling the files periodically.
+     * @param self supplies this node's id; 0 for a client, or while the id is unknown
+     */
+    public void begin(IntSupplier self) {
+        node = self;
+        String flaw = flaw(loadedTlsContext);
+        if (flaw != null) {
+            startedWithFlaw = true;
+            LOG.warn(
+                    "peers will reject this certificate: {}. Correct {}; the files are reloaded" + " automatically",
+                    flaw,
+                    files());
+        }
+        publishStatus();
+        warnings.warnIfDue(loadedTlsContext.credentials(), files());
+        threads.repeat(this::pollFiles, settings.checkEvery());
+    }
+
+    /** {@return why peers would reject this process's certificate; null if they would accept it} */
+    private @Nullable String flaw(LoadedTlsContext read) {
+        int own = node.getAsInt();
+        String problem = own == 0 ? null : read.names().problem(own);
+        return problem == null ? read.flaw() : problem;
+    }
+
+    private List<Path> files() {
+        return settings.files().paths();
+    }
+
+    private void pollFiles() {
+        try {
+            renew();
+            lastError = "";
+            loggedError = "";
+        } catch (IOException
+                | RuntimeException
+                | LinkageError e) { // A jar may have been replaced. Polling must continue regardless.
+            String now = PeerText.oneLine(String.valueOf(e.getMessage()));
+            if (now.equals(lastError)
+                    && !now.equals(loggedError)) { // On the first failure, a file may be only partly written.
+                loggedError = now;
+                LOG.warn("the TLS files changed but cannot be used; keeping the previous certificate: {}", now);
+            }
+            lastError = now;
+        }
+        ReconnectProbe peers = probe;
+        if (peers != null) {
+            peers.run();
+        }
+        publishStatus();
+        warnings.warnIfDue(loadedTlsContext.credentials(), files());
+    }
+
+    private void renew() throws IOException {
+        List<byte[]> now = contents();
+        if (Arrays.deepEquals(now.toArray(), contents.toArray())) {
+            return;
+        }
+        LoadedTlsContext renewed = LoadedTlsContext.of(settings.files(), now);
+        if (!renewed.names().cluster().equals(loadedTlsContext.names().cluster())) {
+            throw new IOException(settings.files().certificateFile() + ": the certificate is for cluster "
+                    + renewed.names().cluster() + ", but this process belongs to "
+                    + loadedTlsContext.names().cluster()
+                    + ". If the previous cluster name was wrong, restart this process");
+        }
+        String flaw = flaw(renewed);
+        if (flaw != null) {
+            throw new IOException(
+                    settings.files().certificateFile() + ": peers would reject the certificate, because " + flaw);
+        }
+        loadedTlsContext = renewed;
+        contents = now;
+        warnings.reset();
+        ReconnectProbe peers = probe;
+        if (peers != null) {
+            peers.reloaded();
+        }
+        LOG.info(
+                "new connections use the new certificate {} of {}, valid until {}",
+                own().getSerialNumber().toString(16),
+                CertificateNames.subject(own()),
+                own().getNotAfter().toInstant());
+    }
+
+    /** {@return whether plaintext connections are also accepted and opened} */
+    public boolean plainToo() {
+        return settings.plainToo();
+    }
+
+    /** {@return the certificate that is presented to peers} */
+    public X509Certificate own() {
+        return loadedTlsContext.credentials().certificate();
+    }
+
+    /** {@return the TLS handler for an inbound connection} */
+    SslHandler inboundHandler(ByteBufAllocator allocator) {
+        return handler(loadedTlsContext.serverContext(), allocator);
+    }
+
+    /** {@return the TLS handler for an outbound connection} */
+    public SslHandler outboundHandler(ByteBufAllocator allocator) {
+        return handler(loadedTlsContext.clientContext(), allocator);
+    }
+
+    private SslHandler handler(SslContext context, ByteBufAllocator allocator) {
+        SslHandler handler = context.newHandler(allocator, threads);
+        SSLParameters parameters = handler.engine().getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm(""); // The node's identity is verified instead of its host name.
+        handler.engine().setSSLParameters(parameters);
+        handler.setHandshakeTimeoutMillis(0); // The connection's handshake deadline also covers the TLS handshake.
+        handler.setCloseNotifyFlushTimeoutMillis(CLOSE_NOTIFY_MILLIS_MAX);
+        return handler;
+    }
+
+    /** {@return the identities in the certificate that the peer presented} */
+    public CertificateNames names(SSLSession session) throws SSLPeerUnverifiedException {
+        X509Certificate shown = (X509Certificate) session.getPeerCertificates()[0];
+        return CertificateNames.of(shown, loadedTlsContext.names().cluster());
+    }
+
+    /** {@return the threads that do the work of handshakes} */
+    public TlsThreads threads() {
+        return threads;
+    }
+
+    /** Stops the handshake threads. Called after every connection is closed. */
+    @Override
+    public void close() {
+        threads.close();
+    }
+}

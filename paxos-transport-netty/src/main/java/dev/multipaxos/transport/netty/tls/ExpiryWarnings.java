@@ -1,0 +1,60 @@
+package dev.multipaxos.transport.netty.tls;
+
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+
+/** Warns once a day about certificates that have expired or expire within 30 days. Used by one thread at a time. */
+final class ExpiryWarnings {
+
+    private static final Duration AHEAD = Duration.ofDays(30);
+    private static final Duration PAUSE = Duration.ofDays(1);
+
+    private final Logger log;
+    private Instant silentUntil = Instant.MIN;
+
+    ExpiryWarnings(Logger log) {
+        this.log = log;
+    }
+
+    /** Resets the daily limit after new certificates were loaded. */
+    void reset() {
+        silentUntil = Instant.MIN;
+    }
+
+    /**
+     * Logs any warnings that are due.
+     * @param credentials the credentials in use
+     * @param files the files from which they were loaded
+     */
+    void warnIfDue(Credentials credentials, List<Path> files) {
+        Instant now = Instant.now();
+        if (now.isBefore(silentUntil)) {
+            return;
+        }
+        List<X509Certificate> path = credentials.trustPath();
+        Stream<X509Certificate> authorities = credentials.authorities().stream()
+                // An expired CA certificate is assumed to have been replaced.
+                .filter(authority -> end(authority).isAfter(now));
+        Stream.concat(path.stream(), authorities)
+                .distinct()
+                .filter(certificate -> end(certificate).isBefore(now.plus(AHEAD)))
+                .forEach(certificate -> {
+                    silentUntil = now.plus(PAUSE);
+                    log.warn(
+                            "the certificate of {} {} on {}: renew it in {}; the files are reloaded" + " automatically",
+                            CertificateNames.subject(certificate),
+                            end(certificate).isAfter(now) ? "expires" : "expired",
+                            end(certificate),
+                            files);
+                });
+    }
+
+    private static Instant end(X509Certificate certificate) {
+        return certificate.getNotAfter().toInstant();
+    }
+}

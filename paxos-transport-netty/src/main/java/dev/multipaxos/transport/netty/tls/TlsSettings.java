@@ -1,0 +1,12 @@
+package dev.multipaxos.transport.netty.tls;
+
+import java.time.Duration;
+
+/**
+ * The TLS configuration of a transport or a client.
+ *
+ * @param files the files with the certificate, its key and the trusted authorities
+ * @param plainToo whether connections without TLS are accepted as well
+ * @param checkEvery the interval at which the files are checked for changes
+ */
+public record TlsSettings(TlsFiles files, boolean plainToo, Duration checkEvery) {}

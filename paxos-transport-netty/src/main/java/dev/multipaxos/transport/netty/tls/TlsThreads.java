@@ -1,0 +1,79 @@
+package dev.multipaxos.transport.netty.tls;
+
+import dev.multipaxos.transport.netty.io.EventLoops;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Delayed;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the slow parts of TLS: handshake signatures, so that they delay no heartbeat, and polling the certificate files.
+ * There are two threads, so a hung disk does not block handshakes. The threads start on demand.
+ */
+public final class TlsThreads implements Executor, AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TlsThreads.class);
+    public static final int COUNT = 2;
+    private static final long CLOSE_SECONDS_MAX = 30;
+
+    private final List<Thread> started = new CopyOnWriteArrayList<>();
+    private final ScheduledThreadPoolExecutor work;
+
+    TlsThreads(String threadNames) {
+        work = new ScheduledThreadPoolExecutor(COUNT, task -> {
+            Thread thread = new Thread(task, threadNames + "-" + (started.size() + 1));
+            thread.setDaemon(true);
+            started.add(thread);
+            return thread;
+        });
+        work.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy()); // only after close
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        work.execute(task);
+    }
+
+    /** Runs a task periodically until this executor is closed. The task must not throw. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The task does not throw.
+    void repeat(Runnable task, Duration interval) {
+        work.scheduleWithFixedDelay(task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** {@return whether a due task is waiting for a thread} */
+    public boolean isBusy() {
+        return work.getQueue().stream()
+                .anyMatch(task -> task instanceof Delayed later && later.getDelay(TimeUnit.NANOSECONDS) <= 0);
+    }
+
+    /** Drops the queued tasks and waits for the running ones, with a timeout in case a disk hangs. */
+    @Override
+    public void close() {
+        work.shutdownNow();
+        boolean interrupted = false;
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_SECONDS_MAX);
+        while (true) {
+            try {
+                if (work.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                    started.forEach(EventLoops::join); // a terminated executor's threads may still be exiting
+                } else {
+                    LOG.warn(
+                            "a certificate file is still being read after {} s; abandoning its thread",
+                            CLOSE_SECONDS_MAX);
+                }
+                break;
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

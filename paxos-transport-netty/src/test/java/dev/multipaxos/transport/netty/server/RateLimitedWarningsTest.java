@@ -1,0 +1,137 @@
+package dev.multipaxos.transport.netty.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.slf4j.Marker;
+import org.slf4j.event.Level;
+import org.slf4j.helpers.LegacyAbstractLogger;
+import org.slf4j.helpers.MessageFormatter;
+
+class RateLimitedWarningsTest {
+
+    private static final class Lines extends LegacyAbstractLogger {
+        private static final long serialVersionUID = 1;
+
+        private final transient List<String> lines = new ArrayList<>();
+
+        @Override
+        protected @Nullable String getFullyQualifiedCallerName() {
+            return null;
+        }
+
+        @Override
+        protected void handleNormalizedLoggingCall(
+                Level level,
+                @Nullable Marker marker,
+                String message,
+                Object @Nullable [] arguments,
+                @Nullable Throwable thrown) {
+            lines.add(MessageFormatter.basicArrayFormat(message, arguments));
+        }
+
+        @Override
+        public boolean isTraceEnabled() {
+            return false;
+        }
+
+        @Override
+        public boolean isDebugEnabled() {
+            return false;
+        }
+
+        @Override
+        public boolean isInfoEnabled() {
+            return true;
+        }
+
+        @Override
+        public boolean isWarnEnabled() {
+            return true;
+        }
+
+        @Override
+        public boolean isErrorEnabled() {
+            return true;
+        }
+    }
+
+    private final Lines log = new Lines();
+    private final RateLimitedWarnings rateLimitedWarnings = new RateLimitedWarnings(log);
+    private List<Runnable> later = new ArrayList<>();
+
+    private void inAMinute(Runnable task) {
+        later.add(task);
+    }
+
+    private void aMinutePasses() {
+        List<Runnable> due = later;
+        later = new ArrayList<>();
+        due.forEach(Runnable::run);
+    }
+
+    private void probe(int port) {
+        String remote = "10.0.0.9:" + port;
+        rateLimitedWarnings.unknownPeer(remote, remote + " announced a frame of " + port + " bytes", this::inAMinute);
+    }
+
+    @Test
+    void repeated_warnings_are_summarized_once_a_minute_with_their_count() {
+        for (int port = 1; port <= 1_000; port++) {
+            probe(port);
+        }
+        assertThat(log.lines).containsExactly("10.0.0.9:1 announced a frame of 1 bytes");
+
+        aMinutePasses();
+        assertThat(log.lines)
+                .hasSize(2)
+                .last()
+                .isEqualTo(
+                        "more such warnings within a minute: 999, the last: 10.0.0.9:1000 announced a frame of 1000 bytes");
+
+        probe(2_000);
+        assertThat(log.lines).hasSize(2);
+        aMinutePasses();
+        assertThat(log.lines).hasSize(3).last().asString().contains("a minute: 1, the last");
+
+        aMinutePasses();
+        assertThat(log.lines).as("after a quiet minute").hasSize(3);
+        assertThat(later).as("scheduled tasks").isEmpty();
+        probe(3_000);
+        assertThat(log.lines).hasSize(4).last().isEqualTo("10.0.0.9:3000 announced a frame of 3000 bytes");
+    }
+
+    @Test
+    void a_refusal_is_logged_once_per_host_and_reason_regardless_of_the_port() {
+        for (int port = 50_001; port < 50_100; port++) {
+            for (String host : List.of("10.0.0.2:", "10.0.0.3:")) {
+                String remote = host + port;
+                rateLimitedWarnings.refusal(
+                        remote, "was refused", "node 1 refuses " + remote + ": founded", this::inAMinute);
+                rateLimitedWarnings.refusal(
+                        remote, "was refused", "node 1 refuses " + remote + ": removed", this::inAMinute);
+            }
+        }
+        assertThat(log.lines)
+                .containsExactly(
+                        "10.0.0.2:50001 was refused: node 1 refuses 10.0.0.2:50001: founded",
+                        "10.0.0.2:50001 was refused: node 1 refuses 10.0.0.2:50001: removed",
+                        "10.0.0.3:50001 was refused: node 1 refuses 10.0.0.3:50001: founded",
+                        "10.0.0.3:50001 was refused: node 1 refuses 10.0.0.3:50001: removed");
+    }
+
+    @Test
+    void refusals_with_ever_changing_reasons_cannot_flood_the_log() {
+        for (int i = 0; i < 10_000; i++) {
+            rateLimitedWarnings.refusal("10.0.0.9:7", "closes its connection", "reason " + i, this::inAMinute);
+        }
+        assertThat(log.lines).hasSize(21);
+        aMinutePasses();
+        assertThat(log.lines).hasSize(22).last().asString().contains("a minute: 9979, the last");
+        aMinutePasses();
+        assertThat(later).isEmpty();
+    }
+}

@@ -1,0 +1,131 @@
+package dev.multipaxos.verification.explore;
+
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Durable;
+import dev.multipaxos.core.Message.Entry;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.core.ReplicaState.Volatile;
+import dev.multipaxos.core.Role;
+import dev.multipaxos.core.SlotRanges;
+import dev.multipaxos.runtime.loop.Driver;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The canonical form of a node's state under reduction. It holds all state that safety can still depend on.
+ *
+ * @param prospects flags for the events that may still affect the node; see the constants
+ * @param durable the node's view of its disk
+ * @param chosen the slots in memory that the node knows to be chosen
+ * @param proposer the full proposer state, or only the vote counts for a leader with no slot left to propose in
+ * @param nextRound the round of the node's next campaign, or 0 if no campaigns remain
+ * @param gate the messages that wait for the disk
+ * @param disk the state that a restart would find
+ * @param memory the full volatile state if the membership can change, because safety then depends on more of that
+ *     state; otherwise null
+ */
+record CanonicalState(
+        int node,
+        int prospects,
+        Durable durable,
+        SlotRanges chosen,
+        long chosenUpTo,
+        Object proposer,
+        Role role,
+        long nextRound,
+        Driver.Held gate,
+        Disk disk,
+        @Nullable Volatile memory) {
+
+    /** A node may still crash, or disks are slow, so the disk content matters. */
+    static final int DISK = 1;
+    /** A node may still campaign, so the rounds seen matter. */
+    static final int CAMPAIGNS = 2;
+    /** The node may still receive a prepare, so its votes at all ballots matter. */
+    static final int PROMISES = 4;
+
+    static final int ALL = DISK | CAMPAIGNS | PROMISES;
+
+    /** The remaining state of a leader that has proposed in, or knows the chosen value of, every slot. */
+    private record Counting(Ballot ballot, List<Long> votes) {}
+
+    /**
+     * Computes the canonical form. It always omits timers, peer liveness and peer progress. These only decide when a
+     * node campaigns, steps down or requests values, and the model allows those steps at any time.
+     */
+    static CanonicalState of(NodeState state, Replica replica, int prospects, long nextRound, Bounds bounds) {
+        boolean changes = bounds.change() != null;
+        int slots = bounds.slots();
+        Volatile memory = state.replica().memory();
+        boolean onDisk = (prospects & DISK) != 0;
+        Durable ownView = state.replica().durable();
+        return new CanonicalState(
+                state.node(),
+                prospects,
+                relevant(ownView, memory.chosen(), prospects),
+                memory.chosen(),
+                memory.chosenUpTo(),
+                !changes && hasProposedAll(replica, slots) ? counting(replica, slots) : memory.proposer(),
+                replica.role(),
+                nextRound,
+                state.gate(),
+                onDisk
+                        ? new Disk(
+                                relevant(state.disk().durable(), SlotRanges.EMPTY, prospects),
+                                state.disk().executed(),
+                                state.disk().unsynced())
+                        : new Disk(Durable.EMPTY, state.disk().executed().subList(0, (int) ownView.base()), List.of()),
+                changes ? memory : null);
+    }
+
+    /**
+     * Removes irrelevant durable state. A vote below the promised ballot is visible only in promises and after a
+     * restart. Once neither can happen, the vote is dropped; if its value is known to be chosen, only its ballot is
+     * dropped. Whether the disk records a slot as chosen matters only to a restart.
+     */
+    private static Durable relevant(Durable durable, SlotRanges known, int prospects) {
+        boolean onDisk = (prospects & DISK) != 0;
+        List<Entry> entries = new ArrayList<>();
+        for (Entry entry : durable.entries()) {
+            long slot = entry.slot();
+            boolean chosen = entry.chosen() || slot <= durable.chosenUpTo() || known.containsAll(slot, slot);
+            boolean isVote =
+                    (prospects & (PROMISES | DISK)) != 0 || entry.ballot().equals(durable.promised());
+            if (isVote || chosen) {
+                Ballot ballot = isVote ? entry.ballot() : Ballot.ZERO;
+                entries.add(new Entry(slot, ballot, entry.value(), onDisk ? entry.chosen() : chosen));
+            }
+        }
+        return new Durable(durable.promised(), durable.base(), onDisk ? durable.chosenUpTo() : durable.base(), entries);
+    }
+
+    /** Returns whether the replica is a leader that has proposed in, or knows the chosen value of, every slot. */
+    static boolean hasProposedAll(Replica replica, int slots) {
+        if (!replica.isLeader()) {
+            return false;
+        }
+        for (int slot = 1; slot <= slots; slot++) {
+            switch (replica.slotState(slot)) {
+                case CHOSEN, CLEARED -> {}
+                case ACCEPTED -> {
+                    if (!replica.acceptedAt(slot).equals(replica.ballot())) {
+                        return false;
+                    }
+                }
+                case EMPTY -> {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    private static Counting counting(Replica replica, int slots) {
+        List<Long> votes = new ArrayList<>();
+        for (int slot = 1; slot <= slots; slot++) {
+            votes.add(replica.votes(slot));
+        }
+        return new Counting(replica.ballot(), votes);
+    }
+}

@@ -1,0 +1,174 @@
+package dev.multipaxos.verification.explore;
+
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Message.Accept;
+import dev.multipaxos.core.Message.Accepted;
+import dev.multipaxos.core.Message.Heartbeat;
+import dev.multipaxos.core.Message.Prepare;
+import dev.multipaxos.core.Message.Promise;
+import dev.multipaxos.core.Message.Rejected;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Numbers every message that was ever sent. The network is a set of these messages, each of which may arrive at any
+ * time, repeatedly, or never. This models loss, delay, reordering and duplication without any counters.
+ */
+final class MessageTable {
+
+    /** A message in flight, with frequently used fields precomputed. */
+    static final class NumberedMessage {
+        final int id;
+        final int from;
+        final int to;
+        final Message message;
+        final long ballot; // 0 if it has none
+        final int slot; // the slot of an Accept; otherwise 0
+        final long chosenUpTo; // the sender's chosen prefix; 0 if the message has none
+        final boolean isPrepare;
+        final boolean isAnswer; // a promise or vote, which has an effect only once
+        int watermark; // for an accept: the id of the heartbeat with the same chosen prefix
+
+        private NumberedMessage(int id, int from, int to, Message message) {
+            this.id = id;
+            this.from = from;
+            this.to = to;
+            this.message = message;
+            this.isPrepare = message instanceof Prepare;
+            this.isAnswer = message instanceof Promise || message instanceof Accepted;
+            if (message instanceof Prepare prepare) {
+                ballot = Local.number(prepare.ballot());
+                slot = 0;
+                chosenUpTo = 0;
+            } else if (message instanceof Promise promise) {
+                ballot = Local.number(promise.ballot());
+                slot = 0;
+                chosenUpTo = promise.chosenUpTo();
+            } else if (message instanceof Accept accept) {
+                ballot = Local.number(accept.ballot());
+                slot = (int) accept.slot();
+                chosenUpTo = accept.chosenUpTo();
+            } else if (message instanceof Accepted accepted) {
+                ballot = Local.number(accepted.ballot());
+                slot = 0;
+                chosenUpTo = accepted.chosenUpTo();
+            } else if (message instanceof Heartbeat heartbeat) {
+                ballot = Local.number(heartbeat.ballot());
+                slot = 0;
+                chosenUpTo = heartbeat.chosenUpTo();
+            } else {
+                ballot = 0;
+                slot = 0;
+                chosenUpTo = 0;
+            }
+        }
+
+        @Override
+        public String toString() {
+            return from + " to " + to + ": " + message;
+        }
+    }
+
+    private record Address(int from, int to, Message message) {}
+
+    private final Bounds bounds;
+    private final Map<Address, NumberedMessage> letters = new HashMap<>();
+    private final List<NumberedMessage> byId = new ArrayList<>();
+
+    MessageTable(Bounds bounds) {
+        this.bounds = bounds;
+    }
+
+    int size() {
+        return byId.size();
+    }
+
+    NumberedMessage numberedMessage(int id) {
+        return byId.get(id);
+    }
+
+    /** Returns the interned instance for a message. */
+    NumberedMessage numberedMessage(int from, int to, Message message) {
+        Address address = new Address(from, to, message);
+        NumberedMessage known = letters.get(address);
+        if (known != null) {
+            return known;
+        }
+        NumberedMessage numberedMessage = new NumberedMessage(byId.size(), from, to, message);
+        letters.put(address, numberedMessage);
+        byId.add(numberedMessage);
+        if (message instanceof Accept accept) {
+            numberedMessage.watermark =
+                    numberedMessage(from, to, new Heartbeat(accept.ballot(), accept.chosenUpTo(), 0, 0)).id;
+        }
+        return numberedMessage;
+    }
+
+    /**
+     * Returns whether the modelled network carries a message. Pre-votes, heartbeat responses and {@code Holds} affect
+     * only timing, which is arbitrary here, and catch-up is a separate step. Rejections and heartbeats without new
+     * information only make nodes step down or campaign in a higher round. Nodes may do both at any time, so the
+     * reduction omits these messages. A membership change also causes proposals after the last slot, which are dropped.
+     */
+    boolean isCarried(Message message) {
+        if (message instanceof Heartbeat heartbeat) {
+            return !bounds.reduced() || heartbeat.chosenUpTo() > 0;
+        }
+        return message instanceof Prepare
+                || message instanceof Promise
+                || (message instanceof Accept accept && accept.slot() <= bounds.slots())
+                || message instanceof Accepted
+                || (!bounds.reduced() && message instanceof Rejected);
+    }
+
+    /** Under reduction, clears the chosen prefix in a vote, which only indicates where values could be fetched. */
+    Message canonical(Message message) {
+        return bounds.reduced() && message instanceof Accepted accepted
+                ? new Accepted(accepted.ballot(), accepted.slots(), 0)
+                : message;
+    }
+
+    /**
+     * Returns whether a message can never again have a relevant effect, regardless of the order of the other messages.
+     *
+     * @param sender the current state of the sender
+     * @param receiver the current state of the receiver
+     * @param fragile whether the receiver may still crash, so that only its durable state counts
+     */
+    boolean isDead(NumberedMessage numberedMessage, Local sender, Local receiver, boolean fragile) {
+        if (numberedMessage.isAnswer) { // an abandoned ballot is never resumed
+            return receiver.ballot != numberedMessage.ballot;
+        }
+        long promised = fragile ? receiver.promisedOnDisk : receiver.promised;
+        if (numberedMessage.ballot < promised) {
+            return true;
+        }
+        if (numberedMessage.isPrepare) { // an acceptor that has promised can only repeat its response
+            return numberedMessage.ballot == promised
+                    && (sender.ballot != numberedMessage.ballot || sender.hasProposedAll);
+        }
+        boolean knowsPrefix = numberedMessage.chosenUpTo <= (fragile ? receiver.chosenUpToOnDisk : receiver.chosenUpTo);
+        return knowsPrefix && (numberedMessage.slot == 0 || isAnswered(numberedMessage, receiver, fragile));
+    }
+
+    /** Returns the part of a message that still matters. For an acknowledged {@code Accept}, that is its watermark. */
+    int rest(NumberedMessage numberedMessage, Local receiver, boolean fragile) {
+        return numberedMessage.slot > 0
+                        && numberedMessage.chosenUpTo > 0
+                        && isAnswered(numberedMessage, receiver, fragile)
+                ? numberedMessage.watermark
+                : numberedMessage.id;
+    }
+
+    /**
+     * Returns whether a duplicate of an {@code Accept} could only repeat the response. While the receiver may crash, a
+     * duplicate can have other effects: the receiver records its chosen prefix along with votes, and may never have
+     * sent a vote that its disk kept.
+     */
+    private boolean isAnswered(NumberedMessage accept, Local receiver, boolean fragile) {
+        return (accept.slot <= receiver.base || receiver.votes[accept.slot] == accept.ballot)
+                && (!fragile || receiver.recordedUpTo >= bounds.slots());
+    }
+}

@@ -1,0 +1,45 @@
+package dev.multipaxos.verification.explore;
+
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of an exploration.
+ *
+ * @param finished whether every state within the bounds was visited; if not, a limit or a violation stopped it
+ * @param states the number of distinct states visited
+ * @param transitions the number of steps between those states
+ * @param depth the length of the longest shortest path to a state
+ * @param nodeStates the number of single-node states that the cluster states are composed of
+ * @param nodeSteps the number of pairs of node state and input that the real code has run
+ * @param nanos the elapsed time
+ * @param violation the violated invariant, or null
+ * @param trace the shortest path to the violation, step by step; empty if there is none
+ */
+record Result(
+        Bounds bounds,
+        boolean finished,
+        long states,
+        long transitions,
+        int depth,
+        int nodeStates,
+        int nodeSteps,
+        long nanos,
+        @Nullable String violation,
+        List<String> trace) {
+
+    @Override
+    public String toString() {
+        return String.format(
+                Locale.ROOT,
+                "%s: %,d states, %,d transitions, depth %d, %,d states/s, %,d node states, %,d node steps",
+                violation != null ? "VIOLATION" : finished ? "FINISHED" : "not finished",
+                states,
+                transitions,
+                depth,
+                states * 1_000_000_000L / Math.max(1, nanos),
+                nodeStates,
+                nodeSteps);
+    }
+}

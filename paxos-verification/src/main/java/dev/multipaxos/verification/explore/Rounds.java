@@ -1,0 +1,76 @@
+package dev.multipaxos.verification.explore;
+
+/**
+ * Tracks which nodes have campaigned in which round, as one bit mask per round in the state vector.
+ *
+ * <p>A node may campaign in any round above those that it knows of, because it might have learned of the rounds in
+ * between. Without reduction, that is the only rule. With reduction, each round is used once, a round is skipped only
+ * if a node can still use it, and node 2 campaigns only after node 1, and so on. Other orders merely renumber ballots
+ * and rename proposers. If the membership changes, nodes are not interchangeable.
+ */
+final class Rounds {
+
+    private final Bounds bounds;
+    private final int from; // the start index in the state vector
+
+    Rounds(Bounds bounds, int from) {
+        this.bounds = bounds;
+        this.from = from;
+    }
+
+    /** Returns the index in the state vector after the last round. */
+    int end() {
+        return from + bounds.ballots();
+    }
+
+    void add(int[] row, int round, int node) {
+        row[from + round - 1] |= 1 << node;
+    }
+
+    boolean isAnyLeft(int[] row) {
+        int campaigns = 0;
+        for (int at = from; at < end(); at++) {
+            campaigns += Integer.bitCount(row[at]);
+        }
+        return campaigns < bounds.ballots();
+    }
+
+    /** Returns the last round, up to a limit, in which a node has campaigned, or 0 if there is none. */
+    long last(int[] row, int node, long limit) {
+        long last = 0;
+        for (int round = 1; round <= Math.min(limit, bounds.ballots()); round++) {
+            last = (row[from + round - 1] & 1 << node) != 0 ? round : last;
+        }
+        return last;
+    }
+
+    /** Returns whether the node is a proposer that is allowed to campaign now. */
+    boolean isTurnOf(int[] row, int node) {
+        return node <= bounds.proposers()
+                && (!bounds.reduced()
+                        || bounds.change() != null
+                        || node == 1
+                        || last(row, node - 1, bounds.ballots()) > 0);
+    }
+
+    boolean isFree(int[] row, int round, int node) {
+        return (row[from + round - 1] & (bounds.reduced() ? -1 : 1 << node)) == 0;
+    }
+
+    /**
+     * Returns whether every skipped round can still be used.
+     *
+     * @param lowest the lowest round in which any node may still campaign
+     */
+    boolean mayFillGaps(int[] row, long lowest) {
+        boolean isGap = false;
+        for (int round = bounds.ballots(); round >= 1; round--) {
+            int owners = row[from + round - 1];
+            if (isGap && owners == 0 && round < lowest) {
+                return false;
+            }
+            isGap |= owners != 0;
+        }
+        return true;
+    }
+}

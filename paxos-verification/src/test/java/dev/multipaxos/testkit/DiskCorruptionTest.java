@@ -1,0 +1,219 @@
+package dev.multipaxos.testkit;
+
+import static dev.multipaxos.fixtures.Cluster.LONG;
+import static dev.multipaxos.fixtures.Cluster.await;
+import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Limits;
+import dev.multipaxos.Membership;
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Retention;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.DurableStorage.DamageListener;
+import dev.multipaxos.spi.DurableStorage.RecordVisitor;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests complete nodes whose disks develop corruption while they run. */
+@Timeout(120)
+class DiskCorruptionTest {
+
+    private static final Retention ON_DEMAND = Retention.defaults()
+            .withSnapshotEveryBytes(0)
+            .withKeepBytes(1_000_000)
+            .withUnverifiedSnapshotLogBytes(0);
+
+    /** A storage that reports the corruption that a test injects. */
+    private static final class CorruptibleDisk implements InvocationHandler {
+        private MemoryStorage disk = new MemoryStorage();
+        private volatile @Nullable DamageListener listener;
+        private volatile boolean unreadable; // If set, all reads of the journal report corruption.
+
+        DurableStorage storage() {
+            return (DurableStorage)
+                    Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {DurableStorage.class}, this);
+        }
+
+        DamageListener listener() {
+            return Objects.requireNonNull(listener);
+        }
+
+        @Override
+        public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+            if (method.getName().equals("watch")) {
+                listener = (DamageListener) arguments[0];
+                return null;
+            }
+            if (method.getName().equals("read") && unreadable) {
+                RecordVisitor visitor = (RecordVisitor) arguments[4];
+                visitor.damaged((int) arguments[0], (long) arguments[1], (long) arguments[2], 0, 0);
+                return arguments[2];
+            }
+            try {
+                return method.invoke(disk, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        }
+
+        /** {@return the last slot up to {@code upTo} that still has records in the journal, or 0 if there is none} */
+        long held(long upTo) {
+            try {
+                return disk.read(1, 1, upTo, Long.MAX_VALUE, (group, kind, from, to, body) -> {});
+            } catch (StorageException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+    }
+
+    private final LocalNetwork network = new LocalNetwork(1);
+    private final CorruptibleDisk[] disks = {
+        new CorruptibleDisk(), new CorruptibleDisk(), new CorruptibleDisk(), new CorruptibleDisk()
+    };
+    private final PaxosNode<?, ?>[] nodes = new PaxosNode<?, ?>[4];
+    private final Queue<Long> taken = new ConcurrentLinkedQueue<>();
+
+    @AfterEach
+    void closeAll() {
+        for (PaxosNode<?, ?> node : nodes) {
+            if (node != null) {
+                node.close();
+            }
+        }
+    }
+
+    private PaxosNode<Long, Long> start(int id, String... members) {
+        return start(new Cluster.Counter(), id, members);
+    }
+
+    private PaxosNode<Long, Long> start(StateMachine<Long, Long> machine, int id, String... members) {
+        PaxosNode<Long, Long> node = PaxosNode.builder(machine, Codec.int64(), Codec.int64())
+                .member(id, Membership.of(members))
+                .storage(disks[id].storage())
+                .transport(network.transport(id))
+                .retention(ON_DEMAND)
+                .limits(Limits.defaults().withAlpha(4).withRing(8)) // A lagging member cannot be served from memory.
+                .listener(new NodeListener() {
+                    @Override
+                    public void snapshotTaken(long slot, long bytes) {
+                        taken.add(slot);
+                    }
+                })
+                .start();
+        nodes[id] = node;
+        return node;
+    }
+
+    private static void propose(PaxosNode<Long, Long> node, int times) {
+        for (int i = 0; i < times; i++) {
+            node.propose(1L, LONG).join();
+        }
+    }
+
+    @Test
+    void journal_corruption_found_by_scrubbing_is_repaired_by_one_snapshot_and_a_trim() {
+        PaxosNode<Long, Long> node = start(1, "1=local:1");
+        propose(node, 20);
+        long slot = node.snapshot().join();
+        await(() -> disks[1].disk.trimmedUpTo(1) == slot);
+        assertThat(disks[1].held(slot))
+                .as("the log is retained for lagging members")
+                .isEqualTo(slot);
+
+        long upTo = disks[1].disk.durablePosition();
+        disks[1].listener().journalDamaged("somewhere", upTo);
+        await(() -> disks[1].held(slot) == 0);
+        await(() -> taken.size() == 2);
+        disks[1].listener().journalDamaged("somewhere", upTo); // Every scrubbing round repeats the report.
+        propose(node, 20);
+        assertThat(node.snapshot().join()).isGreaterThan(slot);
+        await(() -> taken.size() >= 3); // The listener may be notified after the caller.
+        assertThat(taken).as("one repair snapshot at the same slot").hasSize(3).startsWith(slot, slot);
+        assertThat(disks[1].held(slot + 20))
+                .as("the intact part of the journal is retained")
+                .isGreaterThan(slot);
+    }
+
+    @Test
+    void a_snapshot_that_scrubbing_finds_corrupt_is_taken_again() {
+        PaxosNode<Long, Long> node = start(1, "1=local:1");
+        propose(node, 20);
+        long slot = node.snapshot().join();
+        disks[1].listener().snapshotDamaged(new SnapshotStore.Id(1, slot - 1, 7, 7)); // Already replaced.
+        disks[1].listener().snapshotDamaged(new SnapshotStore.Id(2, slot, 7, 7)); // Belongs to another group.
+        disks[1].listener().snapshotDamaged(new SnapshotStore.Id(1, slot, 7, 7));
+        await(() -> taken.size() == 2);
+        propose(node, 1);
+        long next = node.snapshot().join();
+        await(() -> taken.size() >= 3); // The listener may be notified after the caller.
+        assertThat(taken).containsExactly(slot, slot, next);
+    }
+
+    @Test
+    void a_failed_repair_is_retried_without_another_report() {
+        PaxosNode<Long, Long> node = start(1, "1=local:1");
+        propose(node, 20);
+        long slot = node.snapshot().join();
+        disks[1].disk.failNextSnapshot("no space left on device");
+        disks[1].listener().snapshotDamaged(new SnapshotStore.Id(1, slot, 7, 7));
+        await(() -> taken.size() == 2);
+        assertThat(taken).containsExactly(slot, slot);
+    }
+
+    @Test
+    void a_durable_state_machine_needs_no_snapshot_to_trim_a_corrupt_journal() {
+        OwnStoreTest.Sum machine = new OwnStoreTest.Sum(new OwnStoreTest.Committed(0, 0, Map.of()));
+        PaxosNode<Long, Long> node = start(machine, 1, "1=local:1");
+        propose(node, 40);
+        long stored = machine.durableSlot();
+        assertThat(disks[1].held(stored)).isEqualTo(stored);
+
+        disks[1].listener().journalDamaged("somewhere", disks[1].disk.durablePosition());
+        await(() -> disks[1].held(stored) == 0);
+        assertThat(taken).isEmpty();
+        assertThat(disks[1].disk.trimmedUpTo(1)).isLessThanOrEqualTo(machine.durableSlot());
+        propose(node, 1);
+    }
+
+    @Test
+    void a_node_with_an_unreadable_journal_sends_a_snapshot_instead_and_keeps_running() {
+        String[] members = {"1=local:1", "2=local:2", "3=local:3"};
+        PaxosNode<Long, Long> one = start(1, members);
+        PaxosNode<Long, Long> two = start(2, members);
+        PaxosNode<Long, Long> three = start(3, members);
+        propose(three, 20);
+        awaitFounded(one, two);
+        MemoryStorage left = disks[3].disk.crash();
+        three.close();
+        disks[3].disk = left;
+        propose(one, 200);
+        long slot = one.status().log().executedSlot();
+        disks[1].unreadable = true;
+        disks[2].unreadable = true;
+
+        PaxosNode<Long, Long> again = start(3, members);
+        await(() -> again.status().log().executedSlot() >= slot);
+        await(() -> again.status().snapshot().slot() > 0); // It has received a snapshot.
+        await(() -> !taken.isEmpty()); // The sender's listener may be notified after the transfer.
+        propose(one, 20);
+        assertThat(nodes[1].status().failure()).isNull();
+        assertThat(nodes[2].status().failure()).isNull();
+    }
+}

@@ -1,0 +1,50 @@
+package dev.multipaxos.testkit;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Transport;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Wraps a transport so that a test can run code on the event loop, in the middle of a turn. */
+final class EventLoopHook {
+
+    private final Transport delegate;
+    private volatile Transport.@Nullable Receiver receiver;
+    private volatile Runnable hook = () -> {};
+
+    EventLoopHook(Transport delegate) {
+        this.delegate = delegate;
+    }
+
+    /** {@return the transport to pass to the node} */
+    Transport transport() {
+        return (Transport) Proxy.newProxyInstance(
+                Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("closeClient")) {
+                        hook.run();
+                        return null;
+                    }
+                    if (method.getName().equals("start")) {
+                        receiver = (Transport.Receiver) arguments[2];
+                    }
+                    try {
+                        return method.invoke(delegate, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw Objects.requireNonNull(e.getCause());
+                    }
+                });
+    }
+
+    /**
+     * Runs code on the event loop. A fake client sends an invalid frame, and the code runs when the loop disconnects
+     * it.
+     */
+    void runOnLoop(Runnable code) {
+        hook = code;
+        Transport.Receiver node = Objects.requireNonNull(receiver);
+        node.onClient(1, Bytes.utf8("nonsense"));
+        node.onBurstEnd();
+    }
+}

@@ -1,0 +1,164 @@
+package dev.multipaxos.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.NodeHealth;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.spi.DurableStorage;
+import java.lang.ref.WeakReference;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+
+/** Tests a disk that hangs after it has been fast enough for the event loop to fsync it directly. */
+class HungDisksTest {
+
+    /**
+     * A disk that starts to hang during an fsync on the event loop. If it were blocked at an arbitrary moment, it might
+     * block the journal thread instead, which also writes periodically.
+     */
+    private static final class Hanging {
+        private final MemoryStorage disk;
+        private volatile boolean isDue;
+        private volatile boolean hasHung;
+
+        // These count the commands of hang(). Only the test thread uses them.
+        private long answered;
+        private long failed;
+
+        Hanging(MemoryStorage disk) {
+            this.disk = disk;
+        }
+
+        /** {@return a view of the storage that allows the event loop to write too} */
+        DurableStorage storage() {
+            return (DurableStorage) Proxy.newProxyInstance(
+                    DurableStorage.class.getClassLoader(),
+                    new Class<?>[] {DurableStorage.class},
+                    (proxy, method, arguments) -> {
+                        if (method.getName().equals("takesTwoThreads")) {
+                            return true;
+                        }
+                        boolean onLoop = Thread.currentThread().getName().endsWith("-loop");
+                        if (method.getName().equals("sync") && onLoop && isDue && !hasHung) {
+                            disk.hold();
+                            hasHung = true;
+                        }
+                        try {
+                            return method.invoke(disk, arguments);
+                        } catch (InvocationTargetException e) {
+                            throw e.getCause();
+                        }
+                    });
+        }
+
+        /** Proposes until the event loop hangs and a request has timed out. The first request usually suffices. */
+        void hang(PaxosNode<Long, Long> node, Duration deadline) {
+            isDue = true;
+            Cluster.await(() -> {
+                try {
+                    node.propose(1L, deadline).join();
+                    answered++;
+                    return false;
+                } catch (CompletionException e) {
+                    assertThat(e).hasCauseInstanceOf(PaxosException.class);
+                    failed++;
+                    return hasHung;
+                }
+            });
+        }
+    }
+
+    @Test
+    void a_leader_with_a_hung_disk_is_replaced_times_out_its_requests_and_recovers() {
+        try (Cluster cluster = new Cluster(3)) {
+            List<Hanging> disks = new ArrayList<>();
+            for (int id = 1; id <= 3; id++) {
+                disks.add(new Hanging(cluster.disk(id)));
+                cluster.start(id, disks.get(id - 1).storage());
+            }
+            Cluster.awaitFounded(cluster.node(1), cluster.node(2), cluster.node(3));
+            int leader = cluster.awaitLeader();
+            PaxosNode<Long, Long> hung = cluster.node(leader);
+            for (int i = 0; i < 100; i++) {
+                hung.propose(1L).join();
+            }
+
+            Hanging disk = disks.get(leader - 1);
+            disk.hang(hung, Duration.ofMillis(200));
+            long certain = 100 + disk.answered;
+            assertThat(hung.status().node()).isEqualTo(leader);
+            PaxosNode<Long, Long> other = cluster.node(cluster.follower(leader));
+            assertThat(other.propose(1L).join()).isBetween(certain + 1, certain + 1 + disk.failed);
+            assertThatThrownBy(() -> hung.read(Consistency.LINEARIZABLE, () -> 1, Duration.ofMillis(200))
+                            .join())
+                    .hasCauseInstanceOf(PaxosException.class);
+
+            cluster.disk(leader).release();
+            long sum = hung.propose(1L).join();
+            assertThat(sum).isBetween(certain + 2, certain + 2 + disk.failed);
+            assertThat(hung.read(Consistency.LINEARIZABLE, () -> cluster.counter(leader).sum)
+                            .join())
+                    .isEqualTo(sum);
+        }
+    }
+
+    /**
+     * While another thread waits for the disk, the event loop keeps sending heartbeats, so no follower would notice.
+     */
+    @Test
+    void a_leader_whose_disk_hangs_for_long_transfers_leadership_and_reports_the_reason() {
+        try (Cluster cluster = new Cluster(3).startAll()) {
+            int leader = cluster.awaitLeader();
+            PaxosNode<Long, Long> hung = cluster.node(leader);
+            hung.propose(1L).join();
+            Cluster.await(() -> hung.status().health().isReady());
+            cluster.disk(leader).hold();
+            hung.propose(1L).join(); // The other two members form a quorum.
+            Cluster.await(() -> {
+                int next = cluster.node(cluster.follower(leader)).status().leader();
+                return next != 0 && next != leader;
+            });
+            assertThat(cluster.node(cluster.follower(leader)).propose(1L).join())
+                    .isEqualTo(3);
+            Cluster.await(() -> hung.status().health().has(NodeHealth.Reason.DISK_HANGS));
+            assertThat(hung.status().health().isReady()).isFalse();
+            cluster.disk(leader).release();
+            Cluster.await(() -> hung.status().health().isReady());
+            assertThat(hung.propose(1L).join()).isEqualTo(4);
+        }
+    }
+
+    @Test
+    void a_timed_out_request_is_garbage_collected_while_the_loop_waits_for_the_disk() {
+        try (Cluster cluster = new Cluster(1)) {
+            cluster.forceOnLoop = true;
+            Hanging disk = new Hanging(cluster.disk(1));
+            PaxosNode<Long, Long> node = cluster.start(1, disk.storage());
+            node.propose(1L).join();
+            disk.hang(node, Duration.ofMillis(100));
+            WeakReference<Object> asked = readUntilTimeout(node);
+            Cluster.await(() -> {
+                System.gc();
+                return asked.refersTo(null);
+            });
+        }
+    }
+
+    /** {@return a weak reference to an object that a timed-out query has captured} */
+    private static WeakReference<Object> readUntilTimeout(PaxosNode<Long, Long> node) {
+        Object held = new Object();
+        assertThatThrownBy(() -> node.read(Consistency.LOCAL, held::hashCode, Duration.ofMillis(1))
+                        .join())
+                .hasCauseInstanceOf(PaxosException.Unavailable.class);
+        return new WeakReference<>(held);
+    }
+}

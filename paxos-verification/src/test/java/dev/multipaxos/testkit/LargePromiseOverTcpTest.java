@@ -1,0 +1,163 @@
+package dev.multipaxos.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Uses the default settings, with which a leader has up to 8 MiB of values in flight. A promise must report all of
+ * them.
+ */
+@Timeout(300)
+class LargePromiseOverTcpTest {
+
+    private static final int VALUE_BYTES = 1_000_000;
+    private static final int VALUES = 9;
+
+    private static final class Discarding implements StateMachine<Bytes, Bytes> {
+        @Override
+        public Bytes apply(Context at, Bytes command) {
+            return Bytes.EMPTY;
+        }
+
+        @Override
+        public Bytes query(Bytes query) {
+            return Bytes.EMPTY;
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    private final MemoryStorage[] disks = new MemoryStorage[4];
+
+    @SuppressWarnings("unchecked")
+    private final PaxosNode<Bytes, Bytes>[] nodes = (PaxosNode<Bytes, Bytes>[]) new PaxosNode<?, ?>[4];
+
+    @AfterEach
+    void closeAll() {
+        releaseDisks();
+        for (PaxosNode<?, ?> node : nodes) {
+            if (node != null) {
+                node.close();
+            }
+        }
+    }
+
+    private void releaseDisks() {
+        for (int id = 1; id <= 3; id++) {
+            disks[id].release();
+        }
+    }
+
+    private static void await(BooleanSupplier what) {
+        while (!what.getAsBoolean()) {
+            assertThat(Thread.interrupted())
+                    .as("timed out waiting for the condition")
+                    .isFalse();
+            LockSupport.parkNanos(5_000_000);
+        }
+    }
+
+    private int leader() {
+        for (int id = 1; id <= 3; id++) {
+            if (nodes[id] != null && nodes[id].status().isLeader()) {
+                return id;
+            }
+        }
+        return 0;
+    }
+
+    private int awaitLeader() {
+        AtomicInteger leader = new AtomicInteger();
+        await(() -> {
+            leader.set(leader());
+            return leader.get() != 0;
+        });
+        return leader.get();
+    }
+
+    /** Blocks the disks of the followers, so that no other node can become leader. {@return the leader} */
+    private int awaitLeaderAndHoldTheOthers() {
+        while (true) {
+            int leader = awaitLeader();
+            // Opens the leader's session while values can still be chosen.
+            nodes[leader].propose(Bytes.wrap(new byte[1])).join();
+            for (int id = 1; id <= 3; id++) {
+                if (id != leader) {
+                    disks[id].hold();
+                }
+            }
+            if (nodes[leader].status().isLeader()) {
+                return leader;
+            }
+            releaseDisks();
+        }
+    }
+
+    @Test
+    void two_survivors_elect_a_leader_after_the_leader_dies_with_a_full_pipeline() throws IOException {
+        startAll();
+        int dies = awaitLeaderAndHoldTheOthers(); // No follower votes until the leader has died.
+        while (!sendValues(dies)) { // The leader lost leadership on a busy machine, so start again.
+            closeAll();
+            startAll();
+            dies = awaitLeaderAndHoldTheOthers();
+        }
+        nodes[dies].close();
+        nodes[dies] = null;
+        releaseDisks();
+        awaitLeader();
+    }
+
+    private void startAll() throws IOException {
+        int[] ports = Ports.free(3);
+        Membership members =
+                Membership.of("1=127.0.0.1:" + ports[0], "2=127.0.0.1:" + ports[1], "3=127.0.0.1:" + ports[2]);
+        for (int id = 1; id <= 3; id++) {
+            disks[id] = new MemoryStorage();
+            nodes[id] = PaxosNode.builder(new Discarding(), Codec.bytes(), Codec.bytes())
+                    .member(id, members)
+                    .storage(disks[id])
+                    .transport(NettyTransport.tcp())
+                    .start();
+        }
+        Cluster.awaitFounded(nodes[1], nodes[2], nodes[3]); // A member whose disk is blocked earlier never votes.
+    }
+
+    /** Proposes all values and waits until every member holds them. {@return whether the node is still the leader} */
+    @SuppressWarnings("FutureReturnValueIgnored") // No command is executed before the leader dies.
+    private boolean sendValues(int leader) {
+        for (int i = 1; i <= VALUES; i++) {
+            nodes[leader].propose(Bytes.wrap(new byte[VALUE_BYTES]));
+            long held = (long) i * VALUE_BYTES;
+            for (int id = 1; id <= 3; id++) {
+                int node = id;
+                await(() -> nodes[node].status().load().memoryBytes() >= held
+                        || !nodes[leader].status().isLeader());
+            }
+        }
+        return nodes[leader].status().isLeader();
+    }
+}

@@ -1,0 +1,251 @@
+package dev.multipaxos.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Bookmark;
+import dev.multipaxos.Codec;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.operator.BackupOptions;
+import dev.multipaxos.operator.BackupReport;
+import dev.multipaxos.operator.BackupResult;
+import dev.multipaxos.operator.FollowListener;
+import dev.multipaxos.operator.FollowStatus;
+import dev.multipaxos.operator.Operator;
+import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Operate;
+import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import dev.multipaxos.wire.client.ClientMessage.Task;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An operator works with three members, some of which are isolated, stuck, or of an earlier version. */
+@Timeout(120)
+class OperatorFailoverTest {
+    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final Duration BRIEF = Duration.ofMillis(300);
+    private static final BackupOptions FRESH = BackupOptions.defaults();
+
+    @TempDir
+    private Path root;
+
+    /** Maps an address and a request to the request that is sent, or to a response in place of the member's. */
+    private volatile BiFunction<String, Operate, ClientMessage> fault = (address, request) -> request;
+
+    private volatile FollowStatus last = new FollowStatus(0, 0, Duration.ZERO, "");
+    private Service<Long, Long> service;
+    private Operator operator;
+    private List<String> seed;
+    private final Bookmark acknowledged = new Bookmark();
+
+    @BeforeEach
+    void start() throws IOException {
+        service = Service.steady(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
+        operator = Operator.start(faulty(NettyTransport.tcp())).withTimeouts(LONG, LONG);
+        seed = List.of(service.address(1));
+        write();
+    }
+
+    @AfterEach
+    void close() {
+        operator.close();
+        service.close();
+    }
+
+    private void write() {
+        service.client.propose(1L, acknowledged).join();
+    }
+
+    private Transport faulty(Transport real) {
+        return (Transport) Proxy.newProxyInstance(
+                Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("ask")
+                            && ClientCodec.decode((Bytes) arguments[2]) instanceof Operate request) {
+                        ClientMessage replacement = fault.apply((String) arguments[0], request);
+                        if (replacement instanceof Operated) {
+                            ((Transport.Answer) arguments[3]).answered(frame(replacement));
+                            return null;
+                        }
+                        arguments[2] = frame(replacement);
+                    }
+                    return method.invoke(real, arguments);
+                });
+    }
+
+    private static Bytes frame(ClientMessage message) {
+        Bytes head = ClientCodec.head(message);
+        Bytes body = ClientCodec.body(message);
+        return Bytes.wrap(ByteBuffer.allocate(head.length() + body.length())
+                .put(head.toArray())
+                .put(body.toArray())
+                .array());
+    }
+
+    /** Makes the first member that receives the task always return the given response. {@return its address} */
+    private AtomicReference<String> breakFirst(Task task, Operated response) {
+        AtomicReference<String> broken = new AtomicReference<>("");
+        fault = (address, request) -> request.task() == task
+                        && broken.updateAndGet(known -> known.isEmpty() ? address : known)
+                                .equals(address)
+                ? response
+                : request;
+        return broken;
+    }
+
+    @Test
+    void a_backup_without_a_quorum_fails_unless_a_stale_one_is_allowed() throws IOException {
+        Cluster.await(() -> service.node(1).status().log().executedSlot() >= acknowledged.slot());
+        service.node(2).close();
+        service.node(3).close();
+        Path file = root.resolve("backup");
+        Operator impatient = operator.withTimeouts(Duration.ofSeconds(2), LONG);
+        assertThatThrownBy(() -> impatient.backUp(seed, file, FRESH))
+                .isInstanceOf(PaxosException.Unavailable.class)
+                .hasMessageContaining("--allow-stale");
+        assertThatThrownBy(
+                        () -> operator.withTimeouts(BRIEF, LONG).backUp(seed.get(0), OutputStream.nullOutputStream()))
+                .isInstanceOf(PaxosException.Unavailable.class);
+        assertThat(root).isEmptyDirectory();
+
+        assertThat(impatient.backUp(seed, file, FRESH.withStaleAllowed(true)).isStale())
+                .isTrue();
+        try (Restoration restoration = Restoration.ofBackup(file)) {
+            assertThat(restoration.warnings()).singleElement().asString().contains("is stale");
+        }
+    }
+
+    @Test
+    void members_that_do_not_know_the_read_barrier_confirm_a_backup_with_a_query() throws IOException {
+        fault = (address, request) -> request.task() == Task.READ_INDEX ? new Operate(Task.STATUS, 0, 0) : request;
+        for (int i = 0; i < 3; i++) {
+            write();
+            BackupResult result = operator.backUp(seed, root.resolve("backup-" + i), FRESH);
+            assertThat(result.slot()).isGreaterThanOrEqualTo(acknowledged.slot());
+            assertThat(result.isStale()).isFalse();
+        }
+    }
+
+    @Test
+    void a_backup_or_transfer_moves_to_another_member_when_one_fails() throws IOException {
+        for (Task task : List.of(Task.READ_INDEX, Task.SNAPSHOT, Task.SNAPSHOT_PART)) {
+            AtomicReference<String> broken = breakFirst(task, new Operated(1, Status.QUERY_FAILED, "the disk failed"));
+            Path file = root.resolve(task.name());
+            assertThat(operator.backUp(seed, file, FRESH).member()).isNotEqualTo(broken.get());
+            assertThat(BackupReport.verify(file, null).problems()).isEmpty();
+        }
+        breakFirst(Task.HAND_OVER, new Operated(1, Status.OVERLOADED, "busy"));
+        assertThat(operator.transferLeadership(seed, SteadyLeader.LEADER)).isEqualTo(SteadyLeader.LEADER);
+    }
+
+    @Test
+    void a_snapshot_that_makes_no_progress_fails_after_the_timeout() {
+        fault = (address, request) ->
+                request.task() == Task.SNAPSHOT ? new Operated(1, Status.UNKNOWN, 0, 7, 0, Bytes.EMPTY) : request;
+        assertThatThrownBy(() -> operator.withTimeouts(LONG, BRIEF).backUp(seed, root.resolve("backup"), FRESH))
+                .hasMessageContainingAll(
+                        "no progress for 300 ms", service.address(1), service.address(2), service.address(3));
+        assertThat(root).isEmptyDirectory();
+    }
+
+    @Test
+    void a_continuous_backup_replaces_files_that_are_deleted_while_it_runs() throws Exception {
+        Set<String> events = ConcurrentHashMap.newKeySet();
+        FutureTask<Boolean> task = follow(seed, events);
+        Thread thread = new Thread(task);
+        thread.start();
+        try {
+            for (String deleted : List.of("log-*", "backup-*")) {
+                Cluster.await(() -> task.isDone() || last.copiedSlot() >= acknowledged.slot());
+                write();
+                Cluster.await(() -> task.isDone() || last.copiedSlot() >= acknowledged.slot());
+                events.clear();
+                try (DirectoryStream<Path> files = Files.newDirectoryStream(root, deleted)) {
+                    for (Path file : files) {
+                        Files.delete(file);
+                    }
+                }
+                Cluster.await(
+                        () -> task.isDone() || events.stream().anyMatch(event -> event.startsWith("backup of slot")));
+            }
+            write();
+            Cluster.await(() -> task.isDone() || last.copiedSlot() >= acknowledged.slot());
+        } finally {
+            thread.interrupt();
+            task.get();
+        }
+        try (Restoration restoration = Restoration.ofBackup(root)) {
+            assertThat(restoration.slot()).isGreaterThanOrEqualTo(acknowledged.slot());
+        }
+    }
+
+    @Test
+    void a_continuous_backup_fails_over_from_a_stuck_member_and_a_dead_seed_and_reports_a_stall() throws Exception {
+        AtomicReference<String> stuck = breakFirst(Task.LOG, new Operated(1, Status.OK, 1, 0, 0, Bytes.EMPTY));
+        int follower = SteadyLeader.LEADER % 3 + 1;
+        Set<String> events = ConcurrentHashMap.newKeySet();
+        FutureTask<Boolean> task = follow(List.of(service.address(follower)), events);
+        Thread thread = new Thread(task);
+        thread.start();
+        try {
+            Cluster.await(() -> task.isDone() || !"".equals(stuck.get()));
+            write();
+            Cluster.await(() -> task.isDone() || last.copiedSlot() >= acknowledged.slot());
+
+            fault = (address, request) -> request;
+            service.node(follower).close();
+            write();
+            Cluster.await(() -> task.isDone() || last.copiedSlot() >= acknowledged.slot());
+
+            service.node(SteadyLeader.LEADER).close();
+            Cluster.await(() -> task.isDone() || last.isStalled());
+        } finally {
+            thread.interrupt();
+            task.get();
+        }
+        assertThat(events).anyMatch(event -> event.contains("has stalled at slot"));
+        assertThat(Files.exists(root.resolve("PROGRESS"))).isTrue();
+        assertThat(BackupReport.verify(root, null).problems()).isEmpty();
+    }
+
+    private FutureTask<Boolean> follow(List<String> seeds, Set<String> events) {
+        FollowListener listener = new FollowListener() {
+            @Override
+            public void event(String message) {
+                events.add(message);
+            }
+
+            @Override
+            public void status(FollowStatus status) {
+                last = status;
+            }
+        };
+        return new FutureTask<>(() -> {
+            operator.withTimeouts(Duration.ofSeconds(5), LONG).follow(root, seeds, Duration.ofDays(1), FRESH, listener);
+            return true;
+        });
+    }
+}

@@ -1,0 +1,339 @@
+package dev.multipaxos.testkit;
+
+import static dev.multipaxos.fixtures.Cluster.LONG;
+import static dev.multipaxos.fixtures.Cluster.await;
+import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.Limits;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Retention;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.storage.FileStorage;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests complete nodes whose state machines persist their state in their own store. */
+@Timeout(120)
+class OwnStoreTest {
+
+    private static final Retention SMALL =
+            Retention.defaults().withSnapshotEveryBytes(2_000).withKeepBytes(0).withUnverifiedSnapshotLogBytes(0);
+    private static final int SLOTS_DURABLE_AT_ONCE = 7;
+
+    /** The durable state of the store. */
+    record Committed(long slot, long sum, Map<Bytes, Bytes> entries) {}
+
+    /** A durable counter. A crash discards the changes that are not committed yet. */
+    static class Sum implements DurableStateMachine<Long, Long> {
+        volatile Committed durable;
+        private final Map<Bytes, Bytes> entries;
+        private long sum;
+        private int installs;
+
+        Sum(Committed found) {
+            durable = found;
+            entries = new HashMap<>(found.entries());
+            sum = found.sum();
+        }
+
+        @Override
+        public long open(Consumer<Entry> found) {
+            entries.forEach((key, value) -> found.accept(new Entry(key, value)));
+            return durable.slot();
+        }
+
+        @Override
+        public Long apply(Context at, Long delta) {
+            sum += delta;
+            return sum;
+        }
+
+        @Override
+        public void executed(long slot, List<Entry> changed) {
+            for (Entry entry : changed) {
+                Bytes value = entry.value();
+                if (value == null) {
+                    entries.remove(entry.key());
+                } else {
+                    entries.put(entry.key(), value);
+                }
+            }
+            if (slot % SLOTS_DURABLE_AT_ONCE == 0) {
+                durable = new Committed(slot, sum, Map.copyOf(entries));
+            }
+        }
+
+        @Override
+        public long durableSlot() {
+            return durable.slot();
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            long captured = sum;
+            return out -> new DataOutputStream(out).writeLong(captured);
+        }
+
+        @Override
+        public void install(long slot, List<Entry> all, InputStream in) throws IOException {
+            installs++;
+            sum = new DataInputStream(in).readLong();
+            entries.clear();
+            executed(slot, all);
+            durable = new Committed(slot, sum, Map.copyOf(entries));
+        }
+    }
+
+    private final LocalNetwork network = new LocalNetwork(1);
+    private MemoryStorage disk = new MemoryStorage();
+    private Sum machine = none();
+
+    private PaxosNode<Long, Long> start() {
+        return start(disk);
+    }
+
+    private PaxosNode<Long, Long> start(DurableStorage storage) {
+        return PaxosNode.builder(machine, Codec.int64(), Codec.int64())
+                .member(1, Membership.of("1=local:1"))
+                .storage(storage)
+                .transport(network.transport(1))
+                .retention(SMALL)
+                .start();
+    }
+
+    @Test
+    void the_journal_is_trimmed_up_to_the_durable_slot_and_a_restart_resumes_there() {
+        long sum = 0;
+        for (int life = 1; life <= 4; life++) {
+            try (PaxosNode<Long, Long> node = start()) {
+                long trimmed = disk.trimmedUpTo(1);
+                for (int i = 0; i < 60; i++) {
+                    assertThat(node.propose(1L, LONG).join()).isEqualTo(++sum);
+                }
+                await(() -> disk.trimmedUpTo(1) > trimmed);
+                assertThat(disk.trimmedUpTo(1)).isLessThanOrEqualTo(machine.durableSlot());
+                assertThat(node.status().snapshot().slot())
+                        .as("no snapshot is needed")
+                        .isZero();
+                if (life == 4) {
+                    assertThat(node.snapshot().join())
+                            .as("a snapshot is taken on demand")
+                            .isPositive();
+                }
+                MemoryStorage left = disk.crash();
+                disk = left;
+            }
+            machine = new Sum(machine.durable);
+        }
+    }
+
+    /** Otherwise the next start would execute the command that is still running, and apply it twice. */
+    @Test
+    void the_storage_stays_locked_until_a_running_apply_returns(@TempDir Path directory) throws Exception {
+        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch go = new CountDownLatch(1);
+        machine = new Sum(machine.durable) {
+            @Override
+            public Long apply(Context at, Long delta) {
+                begun.countDown();
+                while (go.getCount() > 0) {
+                    LockSupport.parkNanos(1_000_000);
+                }
+                return super.apply(at, delta);
+            }
+        };
+        PaxosNode<Long, Long> node = start(FileStorage.at(directory));
+        CompletableFuture<Long> call = node.propose(1L);
+        begun.await();
+        node.close(); // The wait in close() is bounded.
+        assertThat(call).isCompletedExceptionally();
+        machine = none(); // The store is still empty.
+        try {
+            assertThatThrownBy(() -> start(FileStorage.at(directory)).close())
+                    .isInstanceOf(PaxosException.StartFailed.class)
+                    .hasMessageContaining("IN_USE");
+        } finally {
+            go.countDown();
+        }
+    }
+
+    @Test
+    void a_node_does_not_start_with_a_store_that_is_older_than_the_trimmed_journal() {
+        try (PaxosNode<Long, Long> node = start()) {
+            for (int i = 0; i < 60; i++) {
+                node.propose(1L, LONG).join();
+            }
+            await(() -> disk.trimmedUpTo(1) > 0);
+        }
+        machine = none();
+        assertThatThrownBy(this::start)
+                .isInstanceOf(PaxosException.StartFailed.class)
+                .hasMessageContaining("MISSING_FILE")
+                .hasMessageContaining("the state machine's own store");
+    }
+
+    @Test
+    void an_unverified_snapshot_is_not_installed_when_the_log_after_the_store_is_complete() {
+        for (int life = 0; life < 2; life++) {
+            try (PaxosNode<Long, Long> node = PaxosNode.builder(machine, Codec.int64(), Codec.int64())
+                    .member(1, Membership.of("1=local:1"))
+                    .storage(disk)
+                    .transport(network.transport(1))
+                    .start()) {
+                assertThat(machine.installs).isZero();
+                long slot = 0;
+                while (slot <= machine.durableSlot()) {
+                    node.propose(1L, LONG).join();
+                    slot = node.snapshot().join();
+                }
+                disk = disk.crash();
+            }
+            machine = new Sum(machine.durable);
+        }
+    }
+
+    /** The snapshot is taken on demand, because a member with its own store needs no periodic snapshots. */
+    @Test
+    void a_member_that_was_offline_until_the_others_trimmed_their_logs_receives_a_snapshot() {
+        Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
+        MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
+        try (PaxosNode<Long, Long> one = start(1, members, none(), disks[0]);
+                PaxosNode<Long, Long> two = start(2, members, none(), disks[1])) {
+            MemoryStorage left;
+            try (PaxosNode<Long, Long> three = start(3, members, none(), disks[2])) {
+                three.propose(1L, LONG).join();
+                awaitFounded(one, two);
+                left = disks[2].crash();
+            }
+            for (int i = 0; i < 100; i++) {
+                one.propose(1L, LONG).join();
+            }
+            await(() -> disks[0].trimmedUpTo(1) > 50 && disks[1].trimmedUpTo(1) > 50);
+            long slot = one.status().log().executedSlot();
+            Sum back = none();
+            try (PaxosNode<Long, Long> again = start(3, members, back, left)) {
+                await(() -> again.status().log().executedSlot() >= slot);
+                assertThat(back.durable.sum())
+                        .as("an installed snapshot is durable immediately")
+                        .isGreaterThan(50);
+                assertThat(again.propose(1L, LONG).join()).isEqualTo(102);
+            }
+            assertThat(two.status().failure()).isNull();
+        }
+    }
+
+    @Test
+    void a_lost_store_is_rebuilt_from_the_other_members() {
+        Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
+        MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
+        try (PaxosNode<Long, Long> one = start(1, members, none(), disks[0]);
+                PaxosNode<Long, Long> two = start(2, members, none(), disks[1])) {
+            MemoryStorage left;
+            try (PaxosNode<Long, Long> three = start(3, members, none(), disks[2])) {
+                for (int i = 0; i < 100; i++) {
+                    three.propose(1L, LONG).join();
+                }
+                await(() -> disks[2].trimmedUpTo(1) > 50);
+                awaitFounded(one, two);
+                left = disks[2].crash();
+            }
+            Sum lost = lost();
+            try (PaxosNode<Long, Long> again = start(3, members, lost, left)) {
+                assertThat(again.propose(1L, LONG).join()).isEqualTo(101);
+                assertThat(lost.durable.sum()).isPositive();
+                assertThat(again.status().log().rebuilding()).isFalse();
+            }
+        }
+    }
+
+    @Test
+    void a_lost_store_is_treated_as_empty_when_the_log_is_complete() {
+        machine = lost();
+        try (PaxosNode<Long, Long> node = start()) {
+            assertThat(node.propose(1L, LONG).join()).isEqualTo(1);
+        }
+    }
+
+    private static Sum lost() {
+        return new Sum(new Committed(0, 0, Map.of())) {
+            @Override
+            public long open(Consumer<Entry> found) {
+                return LOST;
+            }
+        };
+    }
+
+    /** A snapshot that an operator requested lets the node trim the log beyond the durable slot of the store. */
+    @Test
+    void a_store_that_lags_behind_a_corrupt_snapshot_catches_up_from_the_other_members() {
+        Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
+        MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
+        List<PaxosNode<Long, Long>> nodes = new ArrayList<>();
+        try {
+            Sum[] sums = new Sum[3];
+            for (int i = 0; i < 3; i++) {
+                sums[i] = none();
+                nodes.add(start(i + 1, members, sums[i], disks[i]));
+            }
+            PaxosNode<Long, Long> three = nodes.get(2);
+            long slot = 0;
+            long sum = 0;
+            while (slot == 0 || slot <= sums[2].durableSlot()) { // Repeats until the snapshot is ahead of the store.
+                assertThat(three.propose(1L, LONG).join()).isEqualTo(++sum);
+                slot = three.snapshot().join();
+            }
+            long end = slot;
+            await(() -> disks[2].trimmedUpTo(1) >= end);
+            assertThat(disks[2].damageSnapshot(1)).isTrue();
+            MemoryStorage left = disks[2].crash();
+            Committed before = sums[2].durable;
+            three.close();
+            assertThat(before.slot()).isLessThan(end);
+
+            Sum back = new Sum(before);
+            PaxosNode<Long, Long> again = start(3, members, back, left);
+            nodes.add(again);
+            await(() -> again.status().log().executedSlot() >= end
+                    && !again.status().log().rebuilding());
+            assertThat(again.propose(1L, LONG).join()).isEqualTo(sum + 1);
+        } finally {
+            nodes.forEach(PaxosNode::close);
+        }
+    }
+
+    private static Sum none() {
+        return new Sum(new Committed(0, 0, Map.of()));
+    }
+
+    private PaxosNode<Long, Long> start(int id, Membership members, Sum sum, MemoryStorage storage) {
+        return PaxosNode.builder(sum, Codec.int64(), Codec.int64())
+                .member(id, members)
+                .storage(storage)
+                .transport(network.transport(id))
+                .retention(SMALL)
+                .limits(Limits.defaults().withAlpha(4).withRing(8)) // A lagging member cannot be served from memory.
+                .start();
+    }
+}

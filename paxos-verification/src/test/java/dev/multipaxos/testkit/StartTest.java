@@ -1,0 +1,260 @@
+package dev.multipaxos.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosException.InvalidConfiguration;
+import dev.multipaxos.PaxosException.StartFailed;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Checks that a failed start does not disturb other nodes and can be retried, and that application code runs with the
+ * right class loader during startup.
+ */
+@Timeout(120)
+class StartTest {
+
+    private static final Membership ALONE = Membership.of("1=127.0.0.1:7001");
+
+    @TempDir
+    Path directory;
+
+    private static PaxosNode.Builder<Long, Long> node(StateMachine<Long, Long> machine) {
+        return PaxosNode.builder(machine, Codec.int64(), Codec.int64())
+                .member(1, ALONE)
+                .bind("127.0.0.1:0")
+                .transport(NettyTransport.tcp());
+    }
+
+    private PaxosNode.Builder<Long, Long> node() {
+        return node(new Cluster.Counter()).storage(FileStorage.at(directory));
+    }
+
+    private static void assertServes(PaxosNode<Long, Long> node, long sum) {
+        assertThat(node.propose(1L).join()).isEqualTo(sum);
+    }
+
+    /** Writes a journal of which the next start replays all commands, or all but the last. */
+    private void serve(int commands) {
+        try (PaxosNode<Long, Long> node = node().start()) {
+            for (int i = 1; i <= commands; i++) {
+                assertServes(node, i);
+            }
+        }
+    }
+
+    // ---- resources of a running node
+
+    @Test
+    void a_start_that_reuses_a_resource_of_a_running_node_fails_and_does_not_disturb_that_node() {
+        Cluster.Counter machine = new Cluster.Counter();
+        FileStorage storage = FileStorage.at(directory);
+        Transport transport = NettyTransport.tcp();
+        PaxosNode.Builder<Long, Long> builder = node(machine).storage(storage).transport(transport);
+        try (PaxosNode<Long, Long> first = builder.start()) {
+            assertServes(first, 1);
+            assertThatThrownBy(builder::start)
+                    .isInstanceOf(InvalidConfiguration.class)
+                    .hasMessageContaining("Counter, is in use by node 1, which runs in this process");
+            assertThatThrownBy(() -> node().storage(storage).start())
+                    .isInstanceOf(StartFailed.class)
+                    .hasMessageContaining("IN_USE")
+                    .hasMessageContaining("Close that one first");
+            assertThatThrownBy(() -> node().start())
+                    .isInstanceOf(StartFailed.class)
+                    .hasMessageContaining("IN_USE");
+            assertThatThrownBy(() -> node().storage(new MemoryStorage())
+                            .transport(transport)
+                            .start())
+                    .isInstanceOf(StartFailed.class)
+                    .hasMessageContaining("started already");
+            assertServes(first, 2);
+        }
+        try (PaxosNode<Long, Long> next = node().start()) {
+            assertServes(next, 3);
+        }
+    }
+
+    // ---- retries
+
+    @Test
+    void an_occupied_port_fails_the_start_with_advice_and_the_replayed_state_machine_cannot_be_reused()
+            throws Exception {
+        serve(3);
+        Cluster.Counter machine = new Cluster.Counter();
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String address = "127.0.0.1:" + taken.getLocalPort();
+            assertThatThrownBy(() -> node(machine)
+                            .storage(FileStorage.at(directory))
+                            .bind(address)
+                            .start())
+                    .isInstanceOf(StartFailed.class)
+                    .hasMessageContaining(address)
+                    .hasMessageContaining("a node that was not closed, end that")
+                    .hasMessageContaining("bind(");
+        }
+        assertThat(machine.sum).isPositive();
+        assertThatThrownBy(
+                        () -> node(machine).storage(FileStorage.at(directory)).start())
+                .isInstanceOf(InvalidConfiguration.class)
+                .hasMessageContaining("would be executed twice: give each start() an object of its own");
+        try (PaxosNode<Long, Long> next = node().start()) {
+            assertServes(next, 4);
+        }
+    }
+
+    @Test
+    void the_unused_resources_of_a_failed_start_can_be_reused() {
+        Cluster.Counter machine = new Cluster.Counter();
+        PaxosNode.Builder<Long, Long> builder = node(machine).storage(FileStorage.at(directory));
+        try (PaxosNode<Long, Long> first = node().start()) {
+            assertServes(first, 1);
+            for (int i = 0; i < 3; i++) {
+                assertThatThrownBy(builder::start).isInstanceOf(StartFailed.class);
+            }
+        }
+        try (PaxosNode<Long, Long> next = builder.start()) {
+            assertServes(next, 2);
+        }
+    }
+
+    /** A durable counter that reports its last executed slot. */
+    private static final class Stored implements DurableStateMachine<Long, Long> {
+        private long sum;
+        private long slot;
+        private final List<Entry> entries = new ArrayList<>();
+
+        @Override
+        public Long apply(Context at, Long delta) {
+            return sum += delta;
+        }
+
+        @Override
+        public long open(Consumer<Entry> library) {
+            entries.forEach(library);
+            return slot;
+        }
+
+        @Override
+        public void executed(long upTo, List<Entry> changes) {
+            slot = upTo;
+            for (Entry change : changes) {
+                entries.removeIf(entry -> entry.key().equals(change.key()));
+                if (change.value() != null) {
+                    entries.add(change);
+                }
+            }
+        }
+
+        @Override
+        public long durableSlot() {
+            return slot;
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void install(long upTo, List<Entry> library, InputStream in) {
+            throw new AssertionError("a single node has no peer that could send a snapshot");
+        }
+    }
+
+    @Test
+    void a_durable_state_machine_can_be_reused_after_its_node_is_closed() {
+        Stored machine = new Stored();
+        MemoryStorage disk = new MemoryStorage();
+        for (int life = 1; life <= 3; life++) {
+            try (PaxosNode<Long, Long> node = node(machine).storage(disk).start()) {
+                assertServes(node, life);
+                assertThatThrownBy(
+                                () -> node(machine).storage(new MemoryStorage()).start())
+                        .isInstanceOf(InvalidConfiguration.class)
+                        .hasMessageContaining("in use by node 1");
+            }
+        }
+    }
+
+    // ---- the starting thread
+
+    /** Leaves the interrupt flag set, and records the context class loader. */
+    private static final class Interrupting implements StateMachine<Long, Long> {
+        private long sum;
+        private final List<ClassLoader> loaders = new CopyOnWriteArrayList<>();
+
+        @Override
+        public Long apply(Context at, Long delta) {
+            loaders.add(Thread.currentThread().getContextClassLoader());
+            Thread.currentThread().interrupt();
+            return sum += delta;
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            long captured = sum;
+            return out -> out.write((int) captured);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            loaders.add(Thread.currentThread().getContextClassLoader());
+            Thread.currentThread().interrupt();
+            sum = in.read();
+        }
+    }
+
+    @Test
+    void a_pending_interrupt_does_not_abort_the_start_and_is_preserved() {
+        Thread.currentThread().interrupt();
+        PaxosNode<Long, Long> node = node().start();
+        assertThat(Thread.interrupted()).isTrue();
+        try (node) {
+            assertServes(node, 1);
+        }
+    }
+
+    @Test
+    void replay_uses_the_class_loader_of_the_application_and_tolerates_interrupts() throws Exception {
+        serve(3);
+        Interrupting machine = new Interrupting();
+        Thread caller = Thread.currentThread();
+        ClassLoader before = caller.getContextClassLoader();
+        try (URLClassLoader other = new URLClassLoader(new URL[0], null)) {
+            caller.setContextClassLoader(other);
+            try (PaxosNode<Long, Long> node =
+                    node(machine).storage(FileStorage.at(directory)).start()) {
+                assertThat(caller.getContextClassLoader()).isSameAs(other);
+                assertThat(caller.isInterrupted()).isFalse();
+                assertThat(machine.loaders).isNotEmpty().containsOnly(Interrupting.class.getClassLoader());
+                assertThat(node.status().failure()).isNull();
+            }
+        } finally {
+            caller.setContextClassLoader(before);
+        }
+    }
+}

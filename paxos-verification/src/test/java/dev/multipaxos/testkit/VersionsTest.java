@@ -1,0 +1,360 @@
+package dev.multipaxos.testkit;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Limits;
+import dev.multipaxos.Membership;
+import dev.multipaxos.MembershipChange;
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.Timing;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests clusters whose members have different application versions or limits. */
+@Timeout(120)
+class VersionsTest {
+
+    /** Returns the version at which a command is executed. Its state is the sum of these versions. */
+    private static final class Versions implements StateMachine<Bytes, Long> {
+        private long sum;
+        private boolean touched;
+
+        @Override
+        public Long apply(Context at, Bytes command) {
+            touched = true;
+            sum += at.version();
+            return (long) at.version();
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            long captured = sum;
+            return out -> new DataOutputStream(out).writeLong(captured);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            touched = true;
+            sum = new DataInputStream(in).readLong();
+        }
+    }
+
+    private static final Bytes COMMAND = Bytes.utf8("command");
+
+    private final LocalNetwork network = new LocalNetwork(1);
+    private final Map<Integer, MemoryStorage> disks = new TreeMap<>();
+    private final Map<Integer, PaxosNode<Bytes, Long>> nodes = new TreeMap<>();
+    private final Map<Integer, Integer> reportedVersions =
+            new ConcurrentHashMap<>(); // The cluster version that each member's listener last reported.
+    private Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
+    private Limits limits = Limits.defaults();
+    private volatile boolean dropsUpgrades;
+    private volatile int upgradeSender; // The last member whose level upgrade was dropped.
+    private int earlier; // The member that pretends to run the first library version.
+    private Versions last = new Versions(); // The state machine of the most recent start.
+
+    @AfterEach
+    void closeAll() {
+        nodes.values().forEach(PaxosNode::close);
+    }
+
+    private PaxosNode<Bytes, Long> start(int id, int version) {
+        last = new Versions();
+        PaxosNode<Bytes, Long> node = PaxosNode.builder(last, Codec.bytes(), Codec.int64())
+                .member(id, members)
+                .storage(disks.computeIfAbsent(id, none -> new MemoryStorage()))
+                .transport(watched(id))
+                .timing(Timing.defaults().withCallDeadline(Cluster.LONG))
+                .limits(limits)
+                .version(version)
+                .listener(new NodeListener() {
+                    @Override
+                    public void versionChanged(int now) {
+                        reportedVersions.put(id, now);
+                    }
+                })
+                .start();
+        nodes.put(id, node);
+        return node;
+    }
+
+    /** Returns a transport that drops level upgrades while {@code dropsUpgrades} is set, and records their sender. */
+    private Transport watched(int id) {
+        Transport transport = network.transport(id);
+        return (Transport) Proxy.newProxyInstance(
+                Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, (proxy, method, given) -> {
+                    if (dropsUpgrades
+                            && method.getName().equals("send")
+                            && FeatureLevels.raisedBy((Bytes) given[2]) != null) {
+                        upgradeSender = id;
+                        return true;
+                    }
+                    if (id == earlier && method.getName().equals("start")) {
+                        given[2] = withOldHandshake((Transport.Receiver) given[2]);
+                    }
+                    return invoke(method, transport, given);
+                });
+    }
+
+    private static Object invoke(Method method, Object target, Object[] given) throws Throwable {
+        try {
+            return method.invoke(target, given);
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** Wraps a receiver so that the node sends the handshake of the first library version. */
+    private static Transport.Receiver withOldHandshake(Transport.Receiver receiver) {
+        return (Transport.Receiver) Proxy.newProxyInstance(
+                Transport.class.getClassLoader(), new Class<?>[] {Transport.Receiver.class}, (proxy, method, given) -> {
+                    Object result = invoke(method, receiver, given);
+                    return method.getName().equals("hello") ? toOldHandshake((Bytes) result) : result;
+                });
+    }
+
+    private static Bytes toOldHandshake(Bytes handshake) throws WireException {
+        Hello.Member now = (Hello.Member) HelloCodec.decode(handshake);
+        return HelloCodec.encode(new Hello.Member(
+                now.version(),
+                now.cluster(),
+                now.group(),
+                now.from(),
+                now.to(),
+                now.storageId(),
+                now.bootCount(),
+                now.position(),
+                now.foundingRecord(),
+                now.lifeId()));
+    }
+
+    private void stop(int id) {
+        requireNonNull(nodes.remove(id)).close();
+        reportedVersions.remove(id);
+    }
+
+    private PaxosNode<Bytes, Long> restart(int id, int version) {
+        stop(id);
+        return start(id, version);
+    }
+
+    private void bootstrap(int version) {
+        IntStream.rangeClosed(1, members.members().size()).forEach(id -> start(id, version));
+        Cluster.awaitFounded(nodes.values().toArray(PaxosNode[]::new));
+    }
+
+    private long versionAt(int id) {
+        return requireNonNull(nodes.get(id)).propose(COMMAND).join();
+    }
+
+    private void awaitVersion(int version) {
+        Cluster.await(() ->
+                nodes.keySet().stream().allMatch(id -> Integer.valueOf(version).equals(reportedVersions.get(id))));
+    }
+
+    @Test
+    void an_upgrade_that_only_the_leader_has_accepted_does_not_prevent_a_rollback_of_the_others() {
+        bootstrap(0);
+        assertThat(versionAt(1)).isZero();
+        dropsUpgrades = true;
+        restart(1, 1);
+        restart(2, 1);
+        restart(3, 1);
+        Cluster.await(() -> upgradeSender != 0);
+        int leader = upgradeSender;
+        MemoryStorage disk = requireNonNull(disks.get(leader));
+        Cluster.await(() -> !disk.required().equals(Bytes.EMPTY)); // Earlier library versions can no longer open it.
+
+        nodes.values().forEach(PaxosNode::close);
+        dropsUpgrades = false;
+        start(leader, 1);
+        start(leader % 3 + 1, 0);
+        start((leader + 1) % 3 + 1, 0);
+
+        assertThat(versionAt(leader % 3 + 1)).isZero();
+        assertThat(versionAt((leader + 1) % 3 + 1)).isZero();
+    }
+
+    @Test
+    void the_cluster_version_rises_when_the_last_member_is_upgraded() {
+        bootstrap(0);
+        assertThat(versionAt(1)).isZero();
+        restart(1, 1);
+        restart(2, 2);
+        assertThat(versionAt(2)).isZero();
+        assertThat(versionAt(3)).isZero();
+
+        restart(3, 1);
+
+        awaitVersion(1);
+        assertThat(versionAt(1)).isEqualTo(1);
+        assertThat(versionAt(3)).isEqualTo(1);
+
+        restart(1, 2);
+        restart(3, 2);
+        awaitVersion(2);
+        assertThat(versionAt(2)).isEqualTo(2);
+    }
+
+    @Test
+    void members_can_roll_back_until_all_of_them_are_upgraded() {
+        bootstrap(1);
+        awaitVersion(1);
+        restart(1, 2);
+        restart(2, 2);
+        assertThat(versionAt(1)).isEqualTo(1);
+
+        restart(1, 1);
+        restart(2, 1);
+
+        assertThat(versionAt(2)).isEqualTo(1);
+    }
+
+    @Test
+    void a_member_that_is_rolled_back_below_the_cluster_version_fails_to_start_with_the_reason() {
+        bootstrap(3);
+        awaitVersion(3);
+        assertThat(versionAt(2)).isEqualTo(3);
+        stop(2);
+
+        assertThatThrownBy(() -> start(2, 2))
+                .isInstanceOf(PaxosException.StartFailed.class)
+                .hasMessageContaining(
+                        "node 2 runs version 2 of the application, and the cluster has gone on to version 3: "
+                                + "start it with version 3 or a later one");
+        assertThat(last.touched).isFalse();
+
+        start(2, 3);
+        awaitVersion(3);
+        assertThat(versionAt(2)).isEqualTo(3);
+    }
+
+    @Test
+    void the_cluster_version_is_stored_in_snapshots() {
+        bootstrap(1);
+        awaitVersion(1);
+        assertThat(versionAt(1)).isEqualTo(1);
+        assertThat(requireNonNull(nodes.get(1)).snapshot().join()).isPositive();
+        stop(1);
+
+        start(1, 2);
+        awaitVersion(1);
+        assertThat(last.sum).isEqualTo(1);
+        assertThat(requireNonNull(nodes.get(1)).status().membership().version()).isEqualTo(1);
+        assertThat(requireNonNull(nodes.get(1)).status().membership().ownVersion())
+                .isEqualTo(2);
+    }
+
+    @Test
+    void larger_commands_are_accepted_when_every_member_has_the_larger_limit() {
+        bootstrap(0);
+        Bytes large = Bytes.wrap(new byte[2 << 20]);
+        assertThatThrownBy(() -> requireNonNull(nodes.get(1)).propose(large))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("start all members with a larger limit");
+
+        limits = Limits.defaults().withValueBytes(3 << 20).withFrameBytes(8 << 20);
+        restart(1, 0);
+        restart(2, 0);
+        assertThatThrownBy(() -> requireNonNull(nodes.get(1)).propose(large).join())
+                .isInstanceOf(CompletionException.class)
+                .cause()
+                .isInstanceOf(PaxosException.NotExecuted.class)
+                .hasMessageContaining("the cluster takes 1048576 until all members run with Limits.valueBytes 3145728");
+
+        assertThat(requireNonNull(nodes.get(2)).status().membership().valueBytes())
+                .isEqualTo(1 << 20);
+
+        restart(3, 0);
+        Cluster.await(() -> nodes.values().stream().allMatch(node -> isAccepted(node, large)));
+
+        assertThat(requireNonNull(nodes.get(2)).status().membership().valueBytes())
+                .isEqualTo(3 << 20);
+
+        stop(1);
+        limits = Limits.defaults();
+        assertThatThrownBy(() -> start(1, 0))
+                .hasMessageContaining(
+                        "Limits.valueBytes as the cluster was founded, and the cluster has gone on to 3145728");
+    }
+
+    private long connectedTo(int id) {
+        return nodes.values().stream()
+                .filter(node -> node.status().peers().connected().contains(id))
+                .count();
+    }
+
+    @Test
+    void a_membership_change_waits_until_the_library_of_every_member_supports_it() throws Exception {
+        bootstrap(0);
+        assertThat(versionAt(1)).isZero();
+        int leader = requireNonNull(nodes.get(1)).status().leader();
+        int follower = leader % 3 + 1;
+        stop(follower);
+        Cluster.await(() -> connectedTo(follower) == 0);
+        earlier = follower;
+        start(follower, 0);
+        Cluster.await(() -> connectedTo(follower) == 2);
+
+        MembershipChange change =
+                // It is needed until the change is settled.
+                requireNonNull(nodes.get(leader)).members().remove(follower);
+        Cluster.await(() -> change.future().isDone()
+                || change.progress().why().contains("a version of the library that does not know changes"));
+        assertThat(change.future()).isNotDone();
+
+        earlier = 0;
+        restart(follower, 0);
+        assertThat(change.future().get(60, TimeUnit.SECONDS)).hasSize(2).doesNotContain(follower);
+    }
+
+    private static boolean isAccepted(PaxosNode<Bytes, Long> node, Bytes command) {
+        try {
+            return node.propose(command).join() == 0;
+        } catch (CompletionException e) {
+            assertThat(e).hasCauseInstanceOf(PaxosException.NotExecuted.class);
+            return false;
+        }
+    }
+
+    @Test
+    void a_single_member_accepts_larger_commands_immediately() {
+        members = Membership.of("1=local:1");
+        bootstrap(0);
+        assertThat(versionAt(1)).isZero();
+        stop(1);
+
+        limits = Limits.defaults().withValueBytes(3 << 20);
+        PaxosNode<Bytes, Long> node = start(1, 7);
+
+        assertThat(node.propose(Bytes.wrap(new byte[2 << 20])).join()).isEqualTo(7);
+    }
+}

@@ -1,0 +1,418 @@
+package dev.multipaxos.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.testkit.LocalNetwork;
+import dev.multipaxos.testkit.PassingTransport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the contract catches transports that each have one bug. */
+class BrokenTransportsTest {
+
+    /** Releases the threads that the broken transports leak. */
+    private static volatile CountDownLatch leaked = new CountDownLatch(1);
+
+    /** Delegates all calls to the node. */
+    private static class PassingReceiver implements Transport.Receiver {
+        final Transport.Receiver node;
+
+        PassingReceiver(Transport.Receiver node) {
+            this.node = node;
+        }
+
+        @Override
+        public Bytes hello(int dialled) {
+            return node.hello(dialled);
+        }
+
+        @Override
+        public Transport.Verdict onHello(int dialled, String remote, Bytes hello) {
+            return node.onHello(dialled, remote, hello);
+        }
+
+        @Override
+        public void onPeer(int from, Bytes frame) {
+            node.onPeer(from, frame);
+        }
+
+        @Override
+        public void onBulk(int from, Bytes frame) {
+            node.onBulk(from, frame);
+        }
+
+        @Override
+        public void onClient(long connection, Bytes frame) {
+            node.onClient(connection, frame);
+        }
+
+        @Override
+        public void onBurstEnd() {
+            node.onBurstEnd();
+        }
+
+        @Override
+        public void onClientClosed(long connection) {
+            node.onClientClosed(connection);
+        }
+
+        @Override
+        public void onPeerConnected(int peer) {
+            node.onPeerConnected(peer);
+        }
+
+        @Override
+        public void onPeerDisconnected(int peer) {
+            node.onPeerDisconnected(peer);
+        }
+    }
+
+    /** Runs the contract on an in-memory transport with a bug. */
+    abstract static class Broken extends TransportContract {
+        private final LocalNetwork network = new LocalNetwork(1);
+        private final BiFunction<Integer, Transport, Transport> broken;
+
+        Broken(BiFunction<Integer, Transport, Transport> broken) {
+            this.broken = broken;
+        }
+
+        @Override
+        protected Transport newTransport(int node) {
+            return broken.apply(node, network.transport(node));
+        }
+    }
+
+    static class NotBroken extends Broken {
+        NotBroken() {
+            super((id, under) -> new PassingTransport(under));
+        }
+    }
+
+    static class SwapsTheReceivers extends Broken {
+        SwapsTheReceivers() {
+            super((id, under) -> new PassingTransport(under) {
+                @Override
+                public boolean send(int to, Bytes head, Bytes body) {
+                    return super.send(id == 1 && to != 1 ? 5 - to : to, head, body);
+                }
+            });
+        }
+    }
+
+    static class DeliversTwice extends Broken {
+        DeliversTwice() {
+            super((id, under) -> new PassingTransport(under) {
+                @Override
+                public boolean send(int to, Bytes head, Bytes body) {
+                    super.send(to, head, body);
+                    return super.send(to, head, body);
+                }
+            });
+        }
+    }
+
+    static class ReversesEveryPair extends Broken {
+        ReversesEveryPair() {
+            super((id, under) -> new PassingTransport(under) {
+                private final Map<Integer, Bytes> held = new ConcurrentHashMap<>();
+
+                @Override
+                public boolean send(int to, Bytes head, Bytes body) {
+                    byte[] joined = Arrays.copyOf(head.toArray(), head.length() + body.length());
+                    System.arraycopy(body.toArray(), 0, joined, head.length(), body.length());
+                    Bytes before = held.remove(to);
+                    if (before == null) {
+                        held.put(to, Bytes.wrap(joined));
+                        return true;
+                    }
+                    return super.send(to, Bytes.EMPTY, Bytes.wrap(joined)) && super.send(to, Bytes.EMPTY, before);
+                }
+            });
+        }
+    }
+
+    static class LeaksAThread extends Broken {
+        LeaksAThread() {
+            super((id, under) -> new PassingTransport(under) {
+                @Override
+                public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
+                    CountDownLatch end = leaked;
+                    Thread thread = new Thread(
+                            () -> {
+                                try {
+                                    end.await();
+                                } catch (InterruptedException e) {
+                                    throw new AssertionError(e);
+                                }
+                            },
+                            "leaked");
+                    thread.setDaemon(true);
+                    thread.start();
+                    return super.start(bind, frameBytesMax, receiver);
+                }
+            });
+        }
+    }
+
+    static class IgnoresRefusals extends Broken {
+        IgnoresRefusals() {
+            super((id, under) -> new PassingTransport(under) {
+                @Override
+                public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
+                    return super.start(bind, frameBytesMax, new PassingReceiver(receiver) {
+                        @Override
+                        public Verdict onHello(int dialled, String remote, Bytes hello) {
+                            Verdict verdict = super.onHello(dialled, remote, hello);
+                            return verdict.refusal() == null ? verdict : Verdict.peer(3 - id);
+                        }
+                    });
+                }
+            });
+        }
+    }
+
+    static class SendsHandshakeOnRefusal extends Broken {
+        SendsHandshakeOnRefusal() {
+            super((id, under) -> new PassingTransport(under) {
+                @Override
+                public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
+                    return super.start(bind, frameBytesMax, new PassingReceiver(receiver) {
+                        @Override
+                        public Verdict onHello(int dialled, String remote, Bytes hello) {
+                            Verdict verdict = super.onHello(dialled, remote, hello);
+                            return verdict.answer().length() == 0 ? verdict : verdict.withAnswer(hello(0));
+                        }
+                    });
+                }
+            });
+        }
+    }
+
+    static class ReusesItsBuffer extends Broken {
+        ReusesItsBuffer() {
+            super((id, under) -> new PassingTransport(under) {
+                private final byte[] buffer = new byte[1 << 20];
+
+                @Override
+                public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
+                    return super.start(bind, frameBytesMax, new PassingReceiver(receiver) {
+                        @Override
+                        public void onPeer(int from, Bytes frame) {
+                            System.arraycopy(frame.toArray(), 0, buffer, 0, frame.length());
+                            super.onPeer(from, Bytes.wrap(buffer, 0, frame.length()));
+                        }
+                    });
+                }
+            });
+        }
+    }
+
+    static class BlocksWhenTheQueueIsFull extends Broken {
+        BlocksWhenTheQueueIsFull() {
+            super((id, under) -> new PassingTransport(under) {
+                @Override
+                public boolean send(int to, Bytes head, Bytes body) {
+                    CountDownLatch end = leaked;
+                    while (!super.send(to, head, body)) {
+                        if (body.length() < 64 * 1024 || end.getCount() == 0) {
+                            return false; // correct for a node that is not connected
+                        }
+                        Thread.onSpinWait();
+                    }
+                    return true;
+                }
+            });
+        }
+
+        @Override
+        protected Duration patience() {
+            return Duration.ofSeconds(5); // the contract waits this long for the blocked sender
+        }
+    }
+
+    static class SendsBulkWithTheRest extends Broken {
+        SendsBulkWithTheRest() {
+            super((id, under) -> new PassingTransport(under) {
+                @Override
+                public boolean sendBulk(int to, Bytes head, Bytes body) {
+                    boolean queued = super.send(to, head, body);
+                    super.flush();
+                    return queued;
+                }
+
+                @Override
+                public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
+                    return super.start(bind, frameBytesMax, new PassingReceiver(receiver) {
+                        @Override
+                        public void onPeer(int from, Bytes frame) {
+                            boolean bulk = frame.length() == 64 * 1024 || frame.equals(Bytes.utf8("first"));
+                            if (bulk) {
+                                super.onBulk(from, frame);
+                            } else {
+                                super.onPeer(from, frame);
+                            }
+                        }
+                    });
+                }
+            });
+        }
+    }
+
+    static class IgnoresDisconnect extends Broken {
+        IgnoresDisconnect() {
+            super((id, under) -> new PassingTransport(under)); // inherits the default disconnect
+        }
+
+        @Override
+        protected boolean canDisconnect() {
+            return true;
+        }
+
+        @Override
+        protected Duration patience() {
+            return Duration.ofSeconds(5); // the contract waits this long for a new connection
+        }
+    }
+
+    static class AnswersTwice extends Broken {
+        AnswersTwice() {
+            super((id, under) -> new PassingTransport(under) {
+                @Override
+                public void ask(String address, Bytes hello, Bytes question, Answer answer) {
+                    under.ask(address, hello, question, new Answer() {
+                        @Override
+                        public void answered(Bytes frame) {
+                            answer.answered(frame);
+                            answer.failed("the connection was closed");
+                        }
+
+                        @Override
+                        public void failed(String why) {
+                            answer.failed(why);
+                        }
+                    });
+                }
+            });
+        }
+
+        @Override
+        protected boolean canAsk() {
+            return true;
+        }
+    }
+
+    @AfterEach
+    void release_the_leaked_threads() {
+        leaked.countDown();
+        leaked = new CountDownLatch(1);
+    }
+
+    private static final String ORDER = "frames_keep_their_order_and_go_to_the_node_that_they_are_for";
+
+    @Test
+    void the_unmodified_transport_passes_the_contract() {
+        assertThat(Contract.failuresOf(NotBroken.class)).isEmpty();
+    }
+
+    @Test
+    void a_transport_that_swaps_the_receivers_is_caught() {
+        assertThat(Contract.failureOf(SwapsTheReceivers.class, ORDER))
+                .startsWith("send: a frame for a node is handed to that node");
+    }
+
+    @Test
+    void a_transport_that_delivers_twice_is_caught() {
+        assertThat(Contract.failureOf(DeliversTwice.class, ORDER))
+                .startsWith("send: a frame arrives once, or not at all");
+    }
+
+    @Test
+    void a_transport_that_reorders_frames_is_caught() {
+        assertThat(Contract.failureOf(ReversesEveryPair.class, ORDER))
+                .startsWith("while a connection lasts frames keep their order");
+    }
+
+    @Test
+    void a_transport_that_leaks_a_thread_is_caught() {
+        assertThat(Contract.failureOf(LeaksAThread.class, "a_closed_transport_leaves_no_thread_and_no_port"))
+                .isEqualTo("close: joins every thread of the transport");
+    }
+
+    @Test
+    void a_transport_that_admits_a_refused_peer_is_caught() {
+        assertThat(Contract.failureOf(
+                        IgnoresRefusals.class, "who_is_refused_by_the_one_it_dials_is_not_heard_until_it_is_admitted"))
+                .containsAnyOf("send: false to a node that refuses us", "connect: dials again when it is refused");
+    }
+
+    @Test
+    void a_transport_that_sends_a_handshake_instead_of_the_refusal_is_caught() {
+        assertThat(Contract.failureOf(
+                        SendsHandshakeOnRefusal.class,
+                        "what_comes_with_a_refusal_is_judged_in_place_of_a_greeting_by_the_one_that_dialled"))
+                .startsWith("Verdict.answer: the other side's onHello judges it");
+    }
+
+    @Test
+    void a_transport_that_reuses_the_buffer_of_a_frame_is_caught() {
+        assertThat(Contract.failureOf(ReusesItsBuffer.class, "frames_of_every_size_arrive_whole_and_unchanged"))
+                .startsWith("a frame arrives whole and unchanged or not at all; and what was received may be kept");
+    }
+
+    @Test
+    void a_transport_that_blocks_when_a_queue_is_full_is_caught() {
+        assertThat(Contract.failureOf(
+                        BlocksWhenTheQueueIsFull.class,
+                        "a_node_that_takes_nothing_blocks_nobody_and_only_so_much_waits_for_it"))
+                .isEqualTo("send, sendToClient and flush never block");
+    }
+
+    @Test
+    void a_transport_that_ignores_a_disconnect_is_caught() {
+        assertThat(Contract.failureOf(IgnoresDisconnect.class, "after_another_connect_everything_begins_anew"))
+                .startsWith("connect: after a disconnect it begins anew");
+    }
+
+    @Test
+    void a_transport_that_completes_a_request_twice_is_caught() {
+        assertThat(Contract.failureOf(AnswersTwice.class, "somebody_unknown_is_asked_and_answers"))
+                .contains("ask: exactly one of the methods of an answer is called");
+    }
+
+    @Test
+    void a_transport_that_does_not_implement_ask_fails_the_request_with_an_explanation() {
+        List<String> outcomes = new ArrayList<>();
+        new PassingTransport(new LocalNetwork(1).transport(1))
+                .ask("local:2", Bytes.EMPTY, Bytes.EMPTY, new Transport.Answer() {
+                    @Override
+                    public void answered(Bytes frame) {
+                        outcomes.add("an answer");
+                    }
+
+                    @Override
+                    public void failed(String why) {
+                        outcomes.add(why);
+                    }
+                });
+        assertThat(outcomes)
+                .containsExactly("local:2 was not asked: " + PassingTransport.class.getName()
+                        + " cannot ask somebody whose node is not known; it would have to override Transport.ask");
+    }
+
+    @Test
+    void a_transport_whose_bulk_frames_share_the_queue_of_other_frames_is_caught() {
+        assertThat(Contract.failureOf(SendsBulkWithTheRest.class, "a_full_queue_of_bulk_leaves_room_for_other_frames"))
+                .startsWith("send: does not wait for bulk");
+    }
+}

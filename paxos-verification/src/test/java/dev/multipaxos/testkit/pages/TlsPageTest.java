@@ -1,0 +1,232 @@
+package dev.multipaxos.testkit.pages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.testkit.MemoryStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.transport.netty.Tls;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Follows {@code docs/guide/tls.md}: runs its shell commands, and enables TLS on a running cluster. */
+@Timeout(180)
+class TlsPageTest {
+
+    private static final Path PAGE = Page.ROOT.resolve("docs/guide/tls.md");
+    private static final Duration LONG = Duration.ofSeconds(60);
+
+    private final Map<Integer, MemoryStorage> disks = new TreeMap<>();
+    private final Map<Integer, PaxosNode<Long, Long>> nodes = new TreeMap<>();
+    private final String[] addresses = new String[3];
+    private long sum;
+
+    @TempDir
+    private Path files;
+
+    @BeforeEach
+    void run_the_commands_of_the_page() throws IOException, InterruptedException {
+        assumeTrue(run("openssl version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");
+        for (Page.Block block : Page.read(PAGE).blocks()) {
+            if (block.language().equals("sh")) {
+                run("set -e\n" + block.text());
+            }
+        }
+        for (int i = 0; i < addresses.length; i++) {
+            addresses[i] = "127.0.0.1:" + Ports.free(1)[0];
+        }
+    }
+
+    private String run(String commands) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder("bash", "-c", commands)
+                .directory(files.toFile())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        boolean isThere = process.waitFor() != 127;
+        assertThat(isThere && process.exitValue() != 0).as(output).isFalse();
+        return output;
+    }
+
+    @AfterEach
+    void end() {
+        nodes.values().forEach(PaxosNode::close);
+    }
+
+    private Tls node(int id) {
+        return named("node-" + id);
+    }
+
+    private Tls named(String name) {
+        return Tls.pem(files.resolve(name + ".pem"), files.resolve(name + ".key"), files.resolve("ca.pem"));
+    }
+
+    private void start(int id, NettyTransport transport) {
+        PaxosNode<Long, Long> before = nodes.remove(id);
+        if (before != null) {
+            before.close();
+        }
+        nodes.put(
+                id,
+                PaxosNode.builder(new Sum(), Codec.int64(), Codec.int64())
+                        .member(id, Membership.of("1=" + addresses[0], "2=" + addresses[1], "3=" + addresses[2]))
+                        .storage(disks.computeIfAbsent(id, none -> new MemoryStorage()))
+                        .transport(transport)
+                        .start());
+    }
+
+    /** Proposes a command through every member and every given client, and checks the sum. */
+    @SafeVarargs
+    private void add(PaxosClient<Long, Long>... clients) {
+        for (PaxosNode<Long, Long> node : nodes.values()) {
+            assertThat(node.propose(1L, LONG).join()).isEqualTo(++sum);
+        }
+        for (PaxosClient<Long, Long> client : clients) {
+            assertThat(client.propose(1L, LONG).join()).isEqualTo(++sum);
+            assertThat(client.read(Consistency.LINEARIZABLE, 0L, LONG).join()).isEqualTo(sum);
+        }
+    }
+
+    private PaxosClient.Builder<Long, Long> client() {
+        return PaxosClient.builder(Codec.int64(), Codec.int64()).servers(addresses);
+    }
+
+    /** Each message that the table quotes must occur in the source of a TLS test. */
+    @Test
+    void every_message_in_the_handshake_table_is_covered_by_a_test() throws IOException {
+        StringBuilder tests = new StringBuilder();
+        for (String name : new String[] {"TlsTest", "RenewedCertificatesTest"}) {
+            for (Path source : Page.files("/" + name + ".java")) {
+                tests.append(Files.readString(source).replaceAll("\"\\s*\\+\\s*\"", ""));
+            }
+        }
+        List<String> unknown = Tables.below(Page.read(PAGE), "Handshake failures").stream()
+                .flatMap(row -> row.stream().skip(1))
+                .filter(cell -> cell.startsWith("`"))
+                .map(cell -> cell.replace("`", ""))
+                .filter(quote -> tests.indexOf(quote) < 0)
+                .toList();
+        assertThat(unknown).isEmpty();
+    }
+
+    @Test
+    void a_rolling_restart_enables_tls_on_a_running_cluster() {
+        for (int id = 1; id <= 3; id++) {
+            start(id, NettyTransport.tcp());
+        }
+        try (PaxosClient<Long, Long> plain = client().start()) {
+            add(plain);
+            for (int id = 1; id <= 3; id++) {
+                start(id, NettyTransport.tls(node(id).withPlainToo(true)));
+                add(plain);
+            }
+            try (PaxosClient<Long, Long> secure =
+                    client().tls(named("client-billing")).start()) {
+                add(plain, secure);
+                for (int id = 1; id <= 3; id++) {
+                    start(id, NettyTransport.tls(node(id)));
+                    add(secure);
+                }
+            }
+        }
+    }
+
+    @Test
+    void members_read_each_others_status_although_the_authorizer_denies_operate() {
+        for (int id = 1; id <= 3; id++) {
+            start(id, withExampleAuthorizer(node(id)));
+        }
+        add();
+        PaxosNode<Long, Long> first = nodes.values().iterator().next();
+        while (!first.checkStopSafety(LONG).join().isSafe()) {
+            add();
+        }
+        assertThat(first.status().security().certificateExpiry()).isNotNull();
+    }
+
+    @Test
+    void the_example_authorizer_permits_and_denies_the_documented_actions() {
+        for (int id = 1; id <= 3; id++) {
+            start(id, withExampleAuthorizer(node(id)));
+        }
+        try (PaxosClient<Long, Long> billing =
+                        client().tls(named("client-billing")).start();
+                PaxosClient<Long, Long> member = client().tls(named("node-2")).start()) {
+            add(billing);
+            assertThat(member.read(Consistency.LINEARIZABLE, 0L, LONG).join()).isEqualTo(sum);
+            assertThatThrownBy(() -> member.propose(1L, LONG).join())
+                    .hasMessageContaining("client node/2 may not propose commands");
+            assertThatThrownBy(() -> billing.members().remove(3).future().join())
+                    .hasMessageContaining("client billing may not change the members");
+        }
+    }
+
+    private static NettyTransport withExampleAuthorizer(Tls tls) {
+        NettyTransport transport = NettyTransport.tls(tls).withAuthorizer((client, action) -> switch (action) {
+            case PROPOSE -> client.equals("billing");
+            case READ -> true;
+            case CHANGE_MEMBERS, OPERATE -> false;
+        });
+        return transport;
+    }
+
+    @Test
+    void a_member_starts_with_the_key_store_created_by_the_documented_commands() {
+        Tls tls = Tls.pem(files.resolve("node-1.pem"), files.resolve("node-1.key"), files.resolve("ca.pem"));
+        start(1, NettyTransport.tls(tls));
+        start(1, NettyTransport.tls(Tls.keyStore(files.resolve("node-1.p12"), "secret")));
+        start(2, NettyTransport.tls(node(2)));
+        start(3, NettyTransport.tls(node(3)));
+        add();
+    }
+
+    /** Adds up. */
+    private static final class Sum implements StateMachine<Long, Long> {
+        private long value;
+
+        @Override
+        public Long apply(Context at, Long delta) {
+            value += delta;
+            return value;
+        }
+
+        @Override
+        public Long query(Long none) {
+            return value;
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            long captured = value;
+            return out -> new DataOutputStream(out).writeLong(captured);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            value = new DataInputStream(in).readLong();
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package dev.multipaxos.testkit.ranges;
+
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+
+/**
+ * A model of a group that never fails, with a leader that executes each command immediately and a follower that lags.
+ * The leader is occasionally restored from a snapshot. Both must return the same results.
+ */
+final class ModelGroup {
+
+    private record Entry(long slot, Instant logTime, Request command, Answer answer) implements StateMachine.Context {}
+
+    private record At(long slot, Instant logTime) implements StateMachine.Context {}
+
+    private final Supplier<StateMachine<Request, Answer>> factory;
+    private final RangeHistoryChecker rangeHistoryChecker;
+    private final SplittableRandom random;
+    private final long skewMicros;
+    private final List<Entry> log = new ArrayList<>();
+    private StateMachine<Request, Answer> leader;
+    private StateMachine<Request, Answer> follower;
+    private int followed;
+
+    ModelGroup(
+            Supplier<StateMachine<Request, Answer>> factory,
+            RangeHistoryChecker rangeHistoryChecker,
+            SplittableRandom random,
+            long skewMicros) {
+        this.factory = factory;
+        this.rangeHistoryChecker = rangeHistoryChecker;
+        this.random = random;
+        this.skewMicros = skewMicros;
+        this.leader = factory.get();
+        this.follower = factory.get();
+    }
+
+    int slots() {
+        return log.size();
+    }
+
+    Answer apply(long nanos, Request command) {
+        if (random.nextInt(40) == 0) {
+            leader = restored(leader);
+        }
+        At at = new At(log.size() + 1, Instant.ofEpochMilli((World.EPOCH + skewMicros + nanos / 1_000) / 1_000));
+        Answer answer = leader.apply(at, command);
+        log.add(new Entry(at.slot(), at.logTime(), command, answer));
+        rangeHistoryChecker.executed(command, answer);
+        return answer;
+    }
+
+    Answer query(Request query, boolean mayLag) {
+        if (!mayLag) {
+            return leader.query(query);
+        }
+        for (int upTo = Math.max(followed, log.size() - random.nextInt(6)); followed < upTo; followed++) {
+            Entry entry = log.get(followed);
+            if (!follower.apply(entry, entry.command()).equals(entry.answer())) {
+                rangeHistoryChecker.fail("replicas diverge: in slot " + entry.slot() + ", " + entry.command(), null);
+            }
+        }
+        return follower.query(query);
+    }
+
+    private StateMachine<Request, Answer> restored(StateMachine<Request, Answer> machine) {
+        try {
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            machine.snapshot().writeTo(bytes);
+            StateMachine<Request, Answer> fresh = factory.get();
+            fresh.restore(new ByteArrayInputStream(bytes.toByteArray()));
+            return fresh;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

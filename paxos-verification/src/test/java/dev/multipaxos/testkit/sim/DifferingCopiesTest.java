@@ -1,0 +1,170 @@
+package dev.multipaxos.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.PaxosException.StorageRefused.Reason;
+import dev.multipaxos.testkit.sim.SteppedCluster.Sum;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+
+/** Tests divergence detection between complete nodes. */
+class DifferingCopiesTest {
+
+    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final Duration DEADLINE = Duration.ofSeconds(10);
+
+    /** The seconds to wait for one comparison. An interval lasts ten seconds, and the next command closes it. */
+    private static final int INTERVAL = 12;
+
+    private static final long FIRST_SEED = 5_000_001;
+    private static final int SEEDS = 20;
+    private static final long EVENTS = 4_000;
+
+    /** A state machine with a field that affects its digest but none of its results. */
+    private static final class SumWithHiddenState extends Sum {
+        private long hiddenState;
+
+        @Override
+        public Long apply(Context at, Long delta) {
+            hiddenState += 2 * delta;
+            return super.apply(at, delta);
+        }
+
+        @Override
+        public OptionalLong digest(Context at) {
+            return OptionalLong.of(sum + 31 * hiddenState);
+        }
+    }
+
+    private static SteppedCluster cluster(IntFunction<Sum> machines) throws Exception {
+        SteppedCluster cluster = new SteppedCluster(machines);
+        work(cluster, 3 * INTERVAL);
+        return cluster;
+    }
+
+    /** Proposes one command per second at member 1, or at member 2 if member 1 has stopped. */
+    private static void work(SteppedCluster cluster, int seconds) throws Exception {
+        for (int second = 0; second < seconds; second++) {
+            int member = cluster.member(1).failure() == null ? 1 : 2;
+            cluster.propose(member, 1, DEADLINE).join();
+            cluster.pass(SECOND);
+        }
+    }
+
+    private static void assertNothingDiffers(SteppedCluster cluster) {
+        assertThat(cluster.differences()).isEmpty();
+        for (int id = 1; id <= SteppedCluster.SIZE; id++) {
+            assertThat(cluster.member(id).failure()).isNull();
+        }
+    }
+
+    @Test
+    void members_with_identical_replicas_keep_running_across_restarts() throws Exception {
+        SteppedCluster cluster = cluster(id -> new SumWithHiddenState());
+        for (int id = 1; id <= SteppedCluster.SIZE; id++) {
+            cluster.restart(id, new SumWithHiddenState(), 0);
+            work(cluster, INTERVAL + id);
+        }
+        assertNothingDiffers(cluster);
+    }
+
+    @Test
+    void a_member_with_a_flipped_bit_stops_within_an_interval_and_reports_the_first_differing_result()
+            throws Exception {
+        SteppedCluster cluster = cluster(id -> new Sum());
+        cluster.member(3).machine.sum ^= 1 << 20;
+        work(cluster, INTERVAL);
+        StorageRefused failure = cluster.member(3).failure();
+        assertThat(failure)
+                .hasMessageContaining(
+                        "node 3 has another state than a majority: members differ in the answers of slots ")
+                .hasMessageMatching(".* is that to command \\d+ of session [0-9a-f]+ in slot \\d+\\. .*");
+        assertThat(cluster.differences())
+                .isNotEmpty()
+                .allMatch(what -> what.matches(".* nodes \\[1, 2] came to [0-9a-f]+, \\[3] came to [0-9a-f]+\\. .*"));
+        work(cluster, INTERVAL);
+    }
+
+    @Test
+    void a_flipped_bit_that_affects_no_result_is_detected_by_the_state_digest() throws Exception {
+        SteppedCluster cluster = cluster(id -> new SumWithHiddenState());
+        ((SumWithHiddenState) cluster.member(2).machine).hiddenState ^= 1;
+        work(cluster, INTERVAL);
+        assertThat(cluster.member(2).failure())
+                .hasMessageContaining(
+                        "node 2 has another state than a majority: members differ in the state behind slot ");
+    }
+
+    @Test
+    void a_member_whose_state_has_diverged_refuses_to_restart() throws Exception {
+        SteppedCluster cluster = cluster(id -> new Sum());
+        cluster.member(3).machine.sum ^= 1;
+        CompletableFuture<Long> snapshot = cluster.member(3).node.snapshot();
+        work(cluster, INTERVAL);
+        assertThat(snapshot).as("the snapshot of the diverged state").isCompleted();
+        assertThat(cluster.member(3).failure()).isNotNull();
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> cluster.restart(3, new Sum(), 0))
+                    .isInstanceOfSatisfying(
+                            StorageRefused.class,
+                            refused -> assertThat(refused.reason()).isEqualTo(Reason.DIFFERENT_STATE))
+                    .hasMessageContaining("let a new node take its place");
+        }
+    }
+
+    @Test
+    void a_state_machine_that_reads_a_clock_is_reported_once_and_stops_no_member() throws Exception {
+        AtomicLong clock = new AtomicLong(); // Every read returns a different time.
+        SteppedCluster cluster = cluster(id -> new Sum() {
+            @Override
+            public Long apply(Context at, Long delta) {
+                return clock.incrementAndGet();
+            }
+        });
+        for (int id = 1; id <= SteppedCluster.SIZE; id++) {
+            assertThat(cluster.member(id).failure()).isNull();
+        }
+        assertThat(cluster.differences())
+                .hasSize(SteppedCluster.SIZE)
+                .allMatch(what -> what.contains("No majority agrees, so nobody stops")
+                        && what.contains("is that to command 1 of session"));
+    }
+
+    /**
+     * The simulated members are killed, lose power, are upgraded, and install snapshots in the middle of an interval.
+     */
+    @Test
+    void simulated_runs_never_report_a_false_divergence() {
+        int compared = 0;
+        for (long seed = FIRST_SEED; compared < SEEDS; seed++) {
+            if (Swarm.intervalMillis(seed) > 0) {
+                compared++;
+                new Simulation(seed, SimulationConfig.DEFAULT).run(EVENTS);
+            }
+        }
+    }
+
+    @Test
+    void members_with_different_application_versions_may_return_different_results() throws Exception {
+        SteppedCluster cluster = cluster(id -> new Sum());
+        for (int id = 1; id <= SteppedCluster.SIZE; id++) {
+            cluster.restart(
+                    id,
+                    new Sum() {
+                        @Override
+                        public Long apply(Context at, Long delta) {
+                            return 1_000 * super.apply(at, delta);
+                        }
+                    },
+                    1);
+            work(cluster, 2 * INTERVAL);
+        }
+        assertNothingDiffers(cluster);
+    }
+}

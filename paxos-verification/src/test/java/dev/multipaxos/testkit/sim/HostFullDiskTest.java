@@ -1,0 +1,109 @@
+package dev.multipaxos.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Retention;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.host.journal.SharedJournal;
+import dev.multipaxos.runtime.host.journal.StorageJob;
+import dev.multipaxos.runtime.loop.BatchQueue;
+import dev.multipaxos.runtime.snapshot.Throttle;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.storage.FileStorage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Another program consumes all free space on a host's disk. The host must keep running, and must recover when space is
+ * freed.
+ */
+class HostFullDiskTest {
+
+    private final SteppedHosts world = new SteppedHosts(1);
+    private final HostSimulation checks = new HostSimulation(world);
+
+    /** Fills the disk again every second, for longer than the pause between two urgent journal compactions. */
+    private void keepFull(SteppedHost host) {
+        for (int second = 0; second < 12; second++) {
+            host.disk.fill(0);
+            world.pass(Duration.ofSeconds(1));
+            assertThat(host.isUp()).as("the host runs after %d s", second).isTrue();
+        }
+    }
+
+    @Test
+    void a_host_that_has_written_little_runs_and_restarts_on_a_full_disk() {
+        world.segmentBytes = 256 << 10;
+        world.bootstrap(3);
+        world.createMany(2);
+        checks.checkAllServe();
+        SteppedHost host = world.host(3);
+
+        keepFull(host);
+        world.create(Ledger.Kind.LARGE, "created meanwhile");
+        for (int starts = 0; starts < 2; starts++) {
+            host.kill();
+            host.disk.fill(0);
+            host.start();
+            keepFull(host);
+        }
+
+        host.disk.freeSpace();
+        world.await("the new group opens", SteppedHosts.TIMEOUT, () -> host.open("created meanwhile") != null);
+        checks.checkAllServe();
+    }
+
+    @Test
+    void compaction_and_small_snapshots_that_do_not_fit_on_a_full_disk_wait_for_free_space() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk("disk");
+        try (FileStorage files =
+                FileStorage.on(disk, Runnable::run, world.random::nextLong).withSegmentBytes(64 << 10)) {
+            SharedJournal journal = new SharedJournal(files, 16 << 20, new Throttle(1 << 20, 0), () -> {});
+            journal.forCatalog().open(1, Bytes.utf8("hosts"));
+            journal.forCatalog().replay((group, kind, from, to, body) -> {});
+            StorageJob job = new StorageJob(
+                    journal, new BatchQueue<>(), Retention.defaults().withKeepBytes(0), () -> {}, world);
+            snapshotAllGroups(journal, 1);
+            drain(job);
+            List<String> oldSegments = disk.list().stream()
+                    .filter(name -> name.startsWith("journal-"))
+                    .limit(10)
+                    .toList();
+
+            disk.fill(0);
+            job.idle();
+            drain(job);
+            assertThat(journal.space().isFull()).isTrue();
+            assertThatThrownBy(() -> snapshotAllGroups(journal, 2)).hasMessageContaining("This snapshot is given up");
+            disk.clearFailure();
+            drain(job);
+
+            disk.freeSpace();
+            job.idle();
+            drain(job);
+            assertThat(oldSegments)
+                    .as("the journal compaction has finished")
+                    .anyMatch(name -> !disk.list().contains(name));
+        }
+    }
+
+    /** Writes more small snapshots than fit into the segments that the storage has set aside. */
+    private static void snapshotAllGroups(SharedJournal journal, long slot) throws IOException {
+        for (int group = 1; group <= 30; group++) {
+            try (SnapshotStore.Writer writer = journal.part(group).snapshots().create(group, slot)) {
+                writer.write(new byte[20_000], 0, 20_000);
+                writer.commit();
+            }
+        }
+    }
+
+    private static void drain(StorageJob job) throws IOException {
+        while (job.hasWork()) {
+            job.write();
+            job.sync();
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package dev.multipaxos.testkit.sim;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Retention;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.runtime.host.journal.SharedJournal;
+import dev.multipaxos.runtime.snapshot.Throttle;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.wire.stored.RecordCodec;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Tests compaction and recovery of the journal that the groups of a simulated host share. */
+class HostJournalCompactionTest {
+
+    private final SteppedHosts world = new SteppedHosts(1);
+    private final HostSimulation checks = new HostSimulation(world);
+
+    private SteppedHost bootstrapWithGroups(int count) {
+        world.segmentBytes = 32 << 10;
+        world.retention = world.retention.withSnapshotEveryBytes(16 << 10);
+        world.bootstrap(3);
+        world.createMany(count);
+        checks.checkAllServe();
+        return world.host(world.leader("g0") % 3 + 1);
+    }
+
+    /** Writes to another group until all current segments have been deleted. */
+    private void writeUntilCompacted(SteppedHost host) {
+        List<String> old = host.segments();
+        world.write(host.id, "g1", 5);
+        assertThat(host.segments()).doesNotContainAnyElementsOf(old);
+    }
+
+    /** Restarts the host in isolation, so that it can recover only from its own disk. */
+    private void restartAlone(SteppedHost host) {
+        host.losePower();
+        world.network.isolate(host.id);
+        host.start();
+        world.pass(world.timing.heartbeat());
+    }
+
+    @Test
+    void each_group_recovers_its_own_votes_after_a_power_loss_on_all_hosts() {
+        bootstrapWithGroups(3);
+        for (String name : List.of("g0", "g1", "g2")) {
+            world.await(world.propose(1, name));
+            world.all().forEach(SteppedHost::losePower);
+            checks.heal();
+            checks.checkAllChoose(false);
+        }
+        checks.checkAllServe();
+    }
+
+    @Test
+    void a_quiescent_group_does_not_block_compaction_and_keeps_its_state_and_promise() {
+        SteppedHost host = bootstrapWithGroups(2);
+        world.awaitQuiescence();
+        writeUntilCompacted(host);
+        writeUntilCompacted(host);
+        restartAlone(host);
+        assertThat(host.ledger("g0").count).isEqualTo(3);
+        assertThat(host.files("snapshot-"))
+                .as("only the catalog has a snapshot file")
+                .hasSize(1);
+    }
+
+    @Test
+    void a_small_snapshot_completes_only_when_it_is_durable() {
+        SteppedHost host = bootstrapWithGroups(1);
+        world.awaitQuiescence();
+        host.stall(SteppedHost.STORAGE, world.elections(2));
+        CompletableFuture<Long> taken =
+                requireNonNull(host.open("g0")).node().calls().snapshot();
+        world.pass(world.elections(1));
+        assertThat(taken).isNotDone();
+        world.await(taken);
+    }
+
+    @Test
+    void a_large_snapshot_can_be_taken_again_at_the_same_slot_as_a_repair_does() throws IOException {
+        try (FileStorage files = FileStorage.on(new SimulatedDisk("disk"), Runnable::run, world.random::nextLong)
+                .withSegmentBytes(world.segmentBytes)) {
+            SharedJournal journal = new SharedJournal(files, 1 << 20, new Throttle(1 << 20, 0), () -> {});
+            journal.forCatalog().open(1, Bytes.utf8("hosts"));
+            journal.forCatalog().replay((group, kind, from, to, body) -> {});
+            SnapshotStore snapshots = journal.part(1).snapshots();
+            for (int bytes : List.of(70_000, 70_001)) {
+                try (SnapshotStore.Writer writer = snapshots.create(1, 9)) {
+                    writer.write(new byte[bytes], 0, bytes);
+                    assertThat(writer.commit()).isEqualTo(snapshots.latest(1));
+                }
+            }
+        }
+    }
+
+    @Test
+    void a_stopped_group_does_not_block_compaction_and_keeps_its_log() {
+        SteppedHost host = bootstrapWithGroups(2);
+        world.awaitQuiescence();
+        host.ledger("g0").throwsNext = true;
+        world.await(world.propose(world.leader("g0"), "g0"));
+        world.await("the replica stops", world.elections(8), () -> host.open("g0") == null);
+        writeUntilCompacted(host);
+        restartAlone(host);
+        assertThat(host.ledger("g0").count).isGreaterThanOrEqualTo(3);
+    }
+
+    @Test
+    void a_snapshot_that_cannot_be_restored_does_not_replace_the_log() {
+        SteppedHost host = bootstrapWithGroups(2);
+        world.awaitQuiescence();
+        host.ledger("g0").writesTooLittle = true;
+        world.await(world.propose(host.id, "g0"));
+        writeUntilCompacted(host);
+        restartAlone(host);
+        assertThat(host.ledger("g0").count).isGreaterThanOrEqualTo(3);
+    }
+
+    @Test
+    void the_files_of_a_removed_group_are_deleted_despite_a_power_loss_at_any_operation() {
+        SteppedHost host = bootstrapWithGroups(1);
+        SteppedHost other = world.host(host.id % 3 + 1);
+        for (int operation = 0; operation < 16; operation++) {
+            String files = "snapshot-" + world.create(Ledger.Kind.LARGE, "large") + "-";
+            world.await("the group opens", SteppedHosts.TIMEOUT, () -> host.open("large") != null);
+            while (host.files(files).isEmpty()) {
+                world.write(host.id, "large", 1);
+            }
+            world.pass(world.elections(1));
+            // The host's catalog advances beyond its disk, so that the next start does not know the group.
+            world.await(other.runtime().catalogNode().calls().transferLeadership(other.id, SteppedHosts.TIMEOUT));
+            host.stall(SteppedHost.STORAGE, world.elections(2));
+            host.losePowerIn(operation);
+            world.await(other.calls().remove("large", false));
+            world.pass(world.elections(3));
+            checks.heal();
+            world.await(
+                    "the files are deleted",
+                    world.elections(8),
+                    () -> host.files(files).isEmpty());
+        }
+    }
+
+    @Test
+    void logs_that_exceed_the_replay_memory_limit_are_read_a_second_time() throws IOException {
+        world.retention = Retention.defaults();
+        world.bootstrap(3);
+        world.createMany(3);
+        world.write(1, "g0", 20);
+        world.write(1, "g1", 1);
+        checks.checkAllServe();
+        world.host(1).kill();
+
+        Map<String, Object> whole = replay(Long.MAX_VALUE);
+        assertThat(whole).hasSizeGreaterThan(100);
+        assertThat(replay(100 << 10)).isEqualTo(whole);
+        assertThat(replay(1)).isEqualTo(whole);
+    }
+
+    /**
+     * {@return the last record of each group, kind and slot} Also asserts that the record of a chosen prefix is never
+     * replayed before a slot that it covers.
+     */
+    private Map<String, Object> replay(long memoryBytes) throws IOException {
+        Map<String, Object> last = new TreeMap<>();
+        try (FileStorage files = FileStorage.on(world.host(1).disk.copy(), Runnable::run, world.random::nextLong)
+                .withSegmentBytes(world.segmentBytes)) {
+            SharedJournal journal = new SharedJournal(files, memoryBytes, new Throttle(1 << 20, 0), () -> {});
+            journal.forCatalog().open(1, requireNonNull(files.foundingRecord()));
+            journal.forCatalog().replay((group, kind, from, to, body) -> {});
+            for (int number : journal.numbers()) {
+                long[] marked = {0};
+                journal.part(number).replay((group, kind, from, to, body) -> {
+                    last.put(number + " " + kind + " " + to, body);
+                    if (to != 0) {
+                        assertThat(to).isGreaterThan(marked[0]);
+                    } else if (!RecordCodec.isRuntimes(kind)
+                            && RecordCodec.decode(kind, body) instanceof Record.ChosenUpTo mark) {
+                        marked[0] = mark.slot();
+                    }
+                });
+            }
+        }
+        return last;
+    }
+}

@@ -1,0 +1,212 @@
+package dev.multipaxos.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.HostHeartbeat;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests when the groups of simulated hosts become quiescent, which events wake them, and which host leads them. */
+class HostQuiescenceTest {
+
+    private final SteppedHosts world = new SteppedHosts(1);
+
+    private void bootstrapWithLongTicks() {
+        Duration tick = Duration.ofMillis(500);
+        world.timing = world.timing.withTick(tick).withHeartbeat(tick).withElectionTimeout(tick.multipliedBy(4));
+        world.bootstrap(3);
+    }
+
+    private long count(int group, int what) {
+        return world.witness.history(group).stream()
+                .filter(line -> line.what() == what)
+                .count();
+    }
+
+    private void assertSilenceFor(Duration time) {
+        long frames = world.witness.groupFrames();
+        world.pass(time);
+        assertThat(world.witness.groupFrames()).isEqualTo(frames);
+    }
+
+    private static boolean hasClaims(Bytes frame) {
+        try {
+            return HostHeartbeat.isIn(frame)
+                    && !HostHeartbeat.decode(frame).claims().all().isEmpty();
+        } catch (WireException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private List<Integer> leaders(List<String> names) {
+        return names.stream().map(world::leader).toList();
+    }
+
+    @Test
+    void a_quiescent_group_wakes_for_its_timer_even_an_hour_later() {
+        bootstrapWithLongTicks();
+        int group = world.create(Ledger.Kind.TIMED, "a");
+        for (Duration timer : List.of(Duration.ofSeconds(15), Duration.ofHours(1))) {
+            long fired = count(group, HostInvariantChecker.TIMER);
+            world.await(world.propose(1, "a", timer, SteppedHosts.TIMEOUT));
+            world.pass(Duration.ofSeconds(10));
+            assertSilenceFor(timer.minusSeconds(12));
+            assertThat(world.allQuiescent()).isTrue();
+            world.pass(Duration.ofSeconds(4));
+            assertThat(count(group, HostInvariantChecker.TIMER)).isEqualTo(fired + 1);
+        }
+    }
+
+    @Test
+    void timers_fire_in_a_group_that_was_created_while_one_of_its_hosts_was_offline() {
+        world.bootstrap(3);
+        world.host(3).kill();
+        int group = world.create(Ledger.Kind.TIMED, "a");
+        world.await(world.propose(1, "a", world.elections(1), SteppedHosts.TIMEOUT));
+        world.pass(world.elections(2));
+        assertThat(count(group, HostInvariantChecker.TIMER)).isOne();
+    }
+
+    @Test
+    void a_session_that_the_state_machine_tracks_is_renewed_until_its_host_dies() {
+        bootstrapWithLongTicks();
+        int group = world.create(Ledger.Kind.HOLDING, "a");
+        int follower = world.leader("a") % 3 + 1;
+        world.await(world.propose(follower, "a"));
+        world.pass(Duration.ofMinutes(2));
+        world.await(world.propose(world.leader("a"), "a"));
+        assertThat(count(group, HostInvariantChecker.SESSION_ENDED)).isZero();
+
+        world.host(follower).kill();
+        world.pass(Duration.ofSeconds(90));
+        world.await(world.propose(world.leader("a"), "a"));
+        assertThat(count(group, HostInvariantChecker.SESSION_ENDED)).isOne();
+    }
+
+    @Test
+    void an_untracked_session_expires_without_traffic_and_the_next_call_opens_a_new_one() {
+        bootstrapWithLongTicks();
+        world.create(Ledger.Kind.SMALL, "a");
+        world.await(world.propose(1, "a"));
+        world.pass(Duration.ofSeconds(15));
+        assertSilenceFor(Duration.ofMinutes(2));
+        assertThat(world.await(world.propose(2, "a"))).isEqualTo(2);
+        assertThat(world.await(world.propose(1, "a"))).isEqualTo(3);
+    }
+
+    @Test
+    void leaders_are_rebalanced_after_a_rolling_restart_and_then_stay() {
+        bootstrapWithLongTicks();
+        List<String> names = world.createMany(10);
+        for (SteppedHost host : world.all()) {
+            host.kill();
+            world.pass(world.elections(3));
+            host.start();
+            world.pass(world.elections(3));
+        }
+        assertThat(leaders(names)).doesNotContain(0, 3);
+
+        world.pass(world.elections(50));
+        assertThat(world.all())
+                .allSatisfy(
+                        host -> assertThat(host.runtime().status().leading()).isBetween(3, 4));
+        assertSilenceFor(world.elections(50));
+    }
+
+    @Test
+    void a_preferred_host_regains_leadership_once_it_has_been_stable() {
+        bootstrapWithLongTicks();
+        world.create(Ledger.Kind.SMALL, "a");
+        world.lead(2, "a");
+        world.host(2).kill();
+        world.pass(world.elections(3));
+        world.host(2).start();
+        world.pass(world.elections(7));
+        assertThat(world.leader("a")).isIn(1, 3);
+        world.pass(world.elections(4));
+        assertThat(world.leader("a")).isEqualTo(2);
+    }
+
+    @Test
+    void a_follower_host_that_receives_no_frames_causes_no_election_and_keeps_no_group_awake() {
+        world.bootstrap(3);
+        world.create(Ledger.Kind.SMALL, "a");
+        world.awaitQuiescence();
+        int leader = world.leader("a");
+        int deaf = leader % 3 + 1;
+        long prepares = world.witness.prepares();
+        for (int unheard : List.of(leader, deaf % 3 + 1)) {
+            world.network.cut(unheard, deaf);
+            world.pass(world.elections(3));
+            assertSilenceFor(world.elections(4));
+        }
+        world.network.heal();
+        new HostSimulation(world).checkAllQuiescent();
+        assertThat(world.witness.prepares()).isEqualTo(prepares);
+    }
+
+    @Test
+    void a_leader_that_receives_no_frames_steps_down_and_is_replaced_without_a_call() {
+        world.bootstrap(3);
+        world.create(Ledger.Kind.SMALL, "a");
+        world.awaitQuiescence();
+        int deaf = world.leader("a");
+        world.all().forEach(host -> world.network.cut(host.id, deaf));
+        world.pass(world.elections(5));
+        assertThat(world.leader("a")).isNotIn(0, deaf);
+        assertThat(world.host(deaf).replica("a").isLeader()).isFalse();
+    }
+
+    @Test
+    void the_groups_of_a_killed_host_elect_new_leaders_promptly_and_without_a_call() {
+        world.bootstrap(3);
+        List<String> names = world.createMany(6);
+        world.host(world.leader("g0")).kill();
+        world.pass(world.elections(1));
+        assertThat(leaders(names)).doesNotContain(0);
+    }
+
+    @Test
+    void a_quiescent_member_learns_a_chosen_value_although_the_first_leader_announcement_was_lost() {
+        world.bootstrap(3);
+        world.create(Ledger.Kind.TIMED, "a");
+        world.awaitQuiescence();
+        int leader = world.leader("a");
+        int follower = leader % 3 + 1;
+        world.network.filter =
+                (from, to, frame) -> to != follower || !(HostNetwork.isOfGroup(frame) || hasClaims(frame));
+        world.await(world.propose(leader, "a"));
+        world.awaitQuiescence();
+        world.pass(world.timing.heartbeat().multipliedBy(2));
+        assertThat(world.host(follower).ledger("a").count).isZero();
+        world.network.heal();
+        world.pass(world.elections(3));
+        assertThat(world.host(follower).ledger("a").count).isOne();
+    }
+
+    @Test
+    void a_host_that_is_often_late_gets_a_longer_timeout() {
+        world.bootstrap(3);
+        world.pass(world.elections(1));
+        for (int i = 0; i < 4; i++) {
+            world.host(3).stall(SteppedHost.LOOP, world.elections(2));
+            world.pass(world.elections(3));
+        }
+        world.host(3).stall(SteppedHost.LOOP, world.elections(2));
+        world.pass(Duration.ofMillis(350));
+        assertThat(world.host(1).runtime().status().inTouch()).contains(3);
+    }
+
+    @Test
+    void a_host_with_a_full_disk_gives_up_the_leadership_of_its_quiescent_groups() {
+        world.bootstrap(3);
+        List<String> names = world.createMany(6);
+        int full = world.leader("g0");
+        world.host(full).disk.fill(3 * world.segmentBytes);
+        world.pass(world.elections(12));
+        assertThat(leaders(names)).doesNotContain(0, full);
+    }
+}

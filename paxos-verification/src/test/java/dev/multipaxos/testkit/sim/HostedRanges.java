@@ -1,0 +1,332 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.machine.DirectoryMachine;
+import dev.multipaxos.ranges.machine.RangeMachine;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.upkeep.Hosting;
+import dev.multipaxos.ranges.upkeep.Maintenance;
+import dev.multipaxos.ranges.upkeep.Policy;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.runtime.host.HostRuntime;
+import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.testkit.ranges.KillableProcess;
+import dev.multipaxos.testkit.ranges.RangeHistoryChecker;
+import dev.multipaxos.testkit.ranges.RangeScenario;
+import dev.multipaxos.testkit.ranges.World;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one history of range transactions on complete simulated hosts, under the faults of {@link HostChaos}. Each call
+ * is made directly on a host of its group, as by an embedded application, so {@code HostClient} is not simulated.
+ */
+final class HostedRanges implements World {
+
+    private static final int SECONDS = 8;
+    private static final Duration DEADLINE = Duration.ofSeconds(3);
+
+    /** Makes ranges split by size during a history. Splits that were not requested explicitly are merged again. */
+    private static final Policy POLICY = new Policy(8 << 10, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofSeconds(2));
+
+    private final SteppedHosts world;
+    private final SplittableRandom random;
+    private final long boundMicros;
+    private final RangeHistoryChecker rangeHistoryChecker;
+    private final GroupType<StateMachine<Request, Answer>, Request, Answer> directoryType;
+    private final GroupType<StateMachine<Request, Answer>, Request, Answer> rangeType;
+    private final Set<HostRuntime> kept = new HashSet<>(); // The incarnations that already run range maintenance.
+    private boolean isOver;
+
+    private HostedRanges(long seed) {
+        world = new SteppedHosts(seed);
+        random = world.random;
+        boundMicros = random.nextInt(3) == 0 ? 5_000 : 0;
+        rangeHistoryChecker = new RangeHistoryChecker(this, boundMicros > 0);
+        directoryType = GroupType.of(
+                GroupNames.DIRECTORY_TYPE,
+                name -> new DirectoryMachine(clock(boundMicros, 0)),
+                Messages.REQUESTS,
+                Messages.ANSWERS);
+        rangeType = GroupType.of(GroupNames.RANGE_TYPE, Watched::new, Messages.REQUESTS, Messages.ANSWERS);
+        world.otherTypes = List.of(directoryType, rangeType);
+        world.retention = world.retention.withSnapshotEveryBytes(8 << 10 << random.nextInt(4));
+        world.segmentBytes = 256 << 10;
+    }
+
+    /** {@return the checker after a run with the given seed} */
+    static RangeHistoryChecker run(long seed) {
+        HostedRanges ranges = new HostedRanges(seed);
+        ranges.run();
+        return ranges.rangeHistoryChecker;
+    }
+
+    private void run() {
+        world.bootstrap(random.nextInt(3, 6));
+        startMaintenance();
+        await(
+                "the directory has a leader",
+                SteppedHosts.TIMEOUT,
+                () -> world.leader(GroupNames.of(GroupNames.DIRECTORY)) != 0);
+        RangeScenario rangeScenario = new RangeScenario(this, rangeHistoryChecker, boundMicros, 100_000_000, DEADLINE);
+        Futures.logFailure(propose(GroupNames.DIRECTORY, RangeScenario.border(3, true)));
+        for (int clients = 0; clients < 3; clients++) {
+            replaceClient(rangeScenario, rangeScenario.addClient(() -> !isOver));
+        }
+        rearrange(rangeScenario);
+        List<HostChaos.Kind> all = List.of(HostChaos.Kind.values());
+        HostChaos chaos = new HostChaos(
+                world,
+                Stream.generate(() -> any(all)).limit(random.nextInt(2, 14)).toList(),
+                1);
+        chaos.createAll();
+        chaos.runFor(SECONDS);
+        isOver = true;
+
+        HostSimulation simulation = new HostSimulation(world);
+        simulation.heal();
+        await("the clients finish", SteppedHosts.TIMEOUT, rangeScenario::haveClientsEnded);
+        simulation.settle();
+        rangeScenario.checkEnd(SteppedHosts.TIMEOUT);
+    }
+
+    private <T> T any(List<T> all) {
+        return all.get(random.nextInt(all.size()));
+    }
+
+    private void replaceClient(RangeScenario rangeScenario, KillableProcess client) {
+        later(random.nextLong(6_000_000_000L), () -> {
+            if (!isOver) {
+                client.dieAfter(random.nextInt(8));
+                replaceClient(rangeScenario, rangeScenario.addClient(() -> !isOver));
+            }
+        });
+    }
+
+    /** Splits, merges and moves ranges. */
+    private void rearrange(RangeScenario rangeScenario) {
+        later(random.nextLong(1_500_000_000L), () -> {
+            if (isOver) {
+                return;
+            }
+            SteppedHost at = any(world.all());
+            if (at.isUp() && random.nextInt(3) == 0 && !ranges().isEmpty()) {
+                String name = GroupNames.of(any(List.copyOf(ranges())));
+                int from = any(world.all()).id;
+                Futures.logFailure(from == at.id ? Futures.done() : at.calls().move(name, from, at.id));
+            } else {
+                rangeScenario.changeBorder();
+            }
+            rearrange(rangeScenario);
+        });
+    }
+
+    // ---- range maintenance
+
+    private void startMaintenance() {
+        for (SteppedHost host : world.up()) {
+            if (kept.add(host.runtime())) {
+                KillableProcess process = new KillableProcess(this);
+                Caller caller = new Caller(process, boundMicros > 0 ? clock(boundMicros, 0) : null, DEADLINE);
+                watch(host, host.runtime(), process, new Maintenance(caller, hosting(host, process), POLICY), 0);
+            }
+        }
+        later(world.timing.tick().toNanos(), this::startMaintenance);
+    }
+
+    /**
+     * Runs a host's range maintenance. It stops within one tick of the host's crash, and may still send requests until
+     * then.
+     */
+    private void watch(
+            SteppedHost host, HostRuntime life, KillableProcess process, Maintenance maintenance, long dueNanos) {
+        if (!host.isUp() || !host.runtime().equals(life)) {
+            process.dieAfter(0);
+            kept.remove(life);
+            return;
+        }
+        boolean isDue = nanoTime() >= dueNanos;
+        if (isDue) {
+            maintenance.tick();
+        }
+        long nextNanos = isDue ? nanoTime() + Maintenance.TICK.toNanos() : dueNanos;
+        later(world.timing.tick().toNanos(), () -> watch(host, life, process, maintenance, nextNanos));
+    }
+
+    private Hosting hosting(SteppedHost host, KillableProcess process) {
+        HostRuntime life = host.runtime();
+        return new Hosting() {
+            @Override
+            public List<Led> led() {
+                return Hosting.led(
+                        host.id, life.groups().stream().map(HostedGroup::status).toList());
+            }
+
+            @Override
+            public CompletableFuture<?> create(int group) {
+                return process.call(() -> life.calls().create(type(group), GroupNames.of(group), 3));
+            }
+
+            @Override
+            public CompletableFuture<?> remove(int range) {
+                return process.call(() -> life.calls().remove(GroupNames.of(range), false));
+            }
+        };
+    }
+
+    // ---- calls
+
+    @Override
+    public CompletableFuture<Answer> propose(int group, Request command) {
+        return call(
+                group,
+                false,
+                new PaxosException.OutcomeUnknown("its host is silent"),
+                (open, left) -> open.node().calls().propose(command, left));
+    }
+
+    @Override
+    public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query) {
+        Freshness freshness =
+                Freshness.of(reach == Groups.Reach.LINEARIZABLE ? Consistency.LINEARIZABLE : Consistency.LOCAL);
+        return call(
+                group,
+                reach == Groups.Reach.LEADER,
+                new PaxosException.Unavailable("its host is silent"),
+                (open, left) ->
+                        open.node().calls().read(freshness, at -> open.machine().query(query), left));
+    }
+
+    /**
+     * Sends a call to a host. Only a response that the group does not exist is passed on as such. A response that names
+     * other hosts becomes an {@code Unavailable} failure.
+     */
+    private CompletableFuture<Answer> call(
+            int group,
+            boolean wantsLeader,
+            PaxosException silence,
+            BiFunction<
+                            HostedGroup.Open<StateMachine<Request, Answer>, Request, Answer>,
+                            Duration,
+                            CompletableFuture<Answer>>
+                    call) {
+        String name = GroupNames.of(group);
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        later(DEADLINE.plusSeconds(1).toNanos(), () -> answer.completeExceptionally(silence));
+        later(random.nextLong(1_000_000), () -> {
+            List<SteppedHost> own = world.up().stream()
+                    .filter(host -> wantsLeader
+                            ? host.id == world.leader(name)
+                            : host.calls().find(type(group), name) != null)
+                    .toList();
+            if (world.up().isEmpty()) {
+                return;
+            }
+            var unused = any(own.isEmpty() ? world.up() : own)
+                    .calls()
+                    .whenOpen(type(group), name, DEADLINE, call)
+                    .whenComplete(
+                            (result, failure) -> later(random.nextLong(1_000_000), () -> end(answer, result, failure)));
+        });
+        return answer;
+    }
+
+    private static void end(CompletableFuture<Answer> call, Answer result, @Nullable Throwable failure) {
+        if (failure == null) {
+            call.complete(result);
+        } else if (Futures.cause(failure) instanceof PaxosException.NotHere refusal
+                && !refusal.hosts().isEmpty()) {
+            call.completeExceptionally(new PaxosException.Unavailable("the group is elsewhere"));
+        } else {
+            call.completeExceptionally(Futures.cause(failure));
+        }
+    }
+
+    private GroupType<StateMachine<Request, Answer>, Request, Answer> type(int group) {
+        return group == GroupNames.DIRECTORY ? directoryType : rangeType;
+    }
+
+    @Override
+    public Set<Integer> ranges() {
+        return world.catalog().groups().stream()
+                .filter(group -> group.type().equals(GroupNames.RANGE_TYPE))
+                .map(GroupEntry::name)
+                .map(GroupNames::range)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    @Override
+    public void await(String what, Duration within, BooleanSupplier isTrue) {
+        world.await(what, within, isTrue);
+    }
+
+    @Override
+    public void later(long nanos, Runnable action) {
+        world.later(nanos, action);
+    }
+
+    @Override
+    public long nanoTime() {
+        return world.nanoTime();
+    }
+
+    @Override
+    public SplittableRandom random() {
+        return random;
+    }
+
+    /** A range that reports each executed command to the checker. */
+    private final class Watched implements StateMachine<Request, Answer> {
+        private final RangeMachine range;
+
+        Watched(String name) {
+            range = new RangeMachine(name, Optional::empty);
+        }
+
+        @Override
+        public Answer apply(Context at, Request command) {
+            Answer answer = range.apply(at, command);
+            rangeHistoryChecker.executed(command, answer);
+            return answer;
+        }
+
+        @Override
+        public Answer query(Request query) {
+            return range.query(query);
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return range.snapshot();
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            range.restore(in);
+        }
+    }
+}

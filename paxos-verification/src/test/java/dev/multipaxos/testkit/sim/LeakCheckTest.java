@@ -1,0 +1,35 @@
+package dev.multipaxos.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Runs the leak check on the unmodified library, which is loaded outside its module so that the check can read private
+ * fields. {@link LeakMutants} lists leaks that the check must detect.
+ */
+class LeakCheckTest {
+
+    private static final long FIRST = 7_000;
+    private static final int SEEDS = 40;
+    private static final long EVENTS = 3_000;
+
+    @Test
+    void an_idle_simulated_node_has_released_all_resources() {
+        LongFunction<@Nullable String> library = new MutantLoader(Map.of()).seeds(EVENTS);
+        for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
+            assertThat(library.apply(seed)).as("seed %d", seed).isNull();
+        }
+    }
+
+    @Test
+    void idle_real_nodes_and_clients_have_released_all_resources() {
+        assertThat(new MutantLoader(Map.of())
+                        .test("testkit.QuietService.everything_is_given_back")
+                        .apply(1))
+                .isNull();
+    }
+}
