@@ -34,8 +34,8 @@ class MembersRequestTest {
     @Test
     void a_change_with_more_than_64_nodes_is_rejected() {
         Set<Integer> many = IntStream.rangeClosed(1, 65).boxed().collect(Collectors.toSet());
-        refused(() -> members.change(Set.of(), many), "at most 64 members, and a change cannot name 65");
-        refused(() -> members.change(many, Set.of()), "at most 64 members, and a change cannot name 65");
+        refused(() -> members.change(Set.of(), many), "at most 64 members, so a change cannot list 65 nodes");
+        refused(() -> members.change(many, Set.of()), "at most 64 members, so a change cannot list 65 nodes");
     }
 
     @Test
@@ -46,8 +46,8 @@ class MembersRequestTest {
 
     @Test
     void an_empty_or_contradictory_change_or_a_zero_deadline_is_rejected() {
-        refused(() -> members.change(Set.of(), Set.of()), "names at least one node");
-        refused(() -> members.replace(3, 3), "node 3 is to be removed and added");
+        refused(() -> members.change(Set.of(), Set.of()), "must add or remove at least one node");
+        refused(() -> members.replace(3, 3), "node 3 cannot be both removed and added");
         refused(() -> members.withDeadline(Duration.ZERO).add(4), "the deadline must be positive");
     }
 }

@@ -50,11 +50,11 @@ class NodeHealthTest {
                 .isTrue();
         assertThat(health.isReady()).isFalse();
         assertThat(health)
-                .hasToString(
-                        "not ready; it knows no leader, and cannot reach nodes [2, 3]. Start them, or look at the network and at the log for refused connections");
-        assertThat(health(follower().leader(0)).problems().get(0).advice()).contains("compare which members");
+                .hasToString("not ready; no leader is known, and nodes [2, 3] are unreachable. Start those"
+                        + " nodes, or check the network and search the log for refused connections");
+        assertThat(health(follower().leader(0)).problems().get(0).advice()).contains("compare which peers");
         assertThat(health(follower().leader(0).awaitedFounders(List.of(3))).toString())
-                .contains("starts for the first time")
+                .contains("the node is bootstrapping")
                 .contains("[3]")
                 .doesNotContain("leader");
     }
@@ -66,16 +66,16 @@ class NodeHealthTest {
         assertThat(health.isLive()).isFalse();
         assertThat(health.isReady()).isFalse();
         assertThat(health.problems()).hasSize(1);
-        assertThat(health.toString()).contains("the disk is on fire").contains("start the process again");
-        assertThat(health(follower().role(Role.STOPPED)).toString()).contains("it was closed");
+        assertThat(health.toString()).contains("the disk is on fire").contains("restart the process");
+        assertThat(health(follower().role(Role.STOPPED)).toString()).contains("the node was closed");
     }
 
     @Test
     void a_full_nearly_full_or_stalled_disk_is_reported() {
         NodeStatusBuilder full = follower().disk(new DiskSpace(DiskSpace.Level.FULL, 600, "a quota"));
         assertThat(health(full))
-                .hasToString("not ready; its disk has room for 600 more bytes only (a quota)."
-                        + " Free space, or enlarge the volume; the node goes on by itself");
+                .hasToString("not ready; the disk has only 600 bytes of free space (a quota). Free up space"
+                        + " or enlarge the volume; the node recovers automatically");
         NodeStatusBuilder low = follower().disk(new DiskSpace(DiskSpace.Level.LOW, 600));
         assertThat(reasons(low)).containsExactly(Reason.DISK_LOW);
         assertThat(health(low).isReady()).isTrue();
@@ -99,25 +99,25 @@ class NodeHealthTest {
     void a_lagging_node_reports_the_bottleneck_and_how_it_catches_up() {
         assertThat(health(follower().knownUpTo(50_000).chosenUpTo(20_000).executedSlot(20_000))
                         .toString())
-                .contains("it lacks 30000 slots that others have, and gets them from the others")
-                .contains("the network to it is too slow");
+                .contains("the node is 30000 slots behind other members, and is catching up from them")
+                .contains("the network to this node is too slow");
         assertThat(health(follower()
                                 .knownUpTo(50_000)
                                 .chosenUpTo(50_000)
                                 .executedSlot(20_000)
                                 .waitingBytes(700))
                         .toString())
-                .contains("Its state machine is the slowest part: 700 bytes wait");
+                .contains("The state machine is the bottleneck: 700 bytes are waiting");
         assertThat(health(follower().knownUpTo(50_000).writing(Duration.ofMillis(300)))
                         .toString())
-                .contains("Its disk is slow");
+                .contains("The disk is slow");
         assertThat(health(follower()
                                 .knownUpTo(50_000)
                                 .transfers(List.of(
                                         new SnapshotTransfer(1, 3, 90, 10, 100),
                                         new SnapshotTransfer(2, 1, 45_000, 10, 100))))
                         .toString())
-                .contains("gets a snapshot from node 2, 10 of 100 bytes so far");
+                .contains("is receiving a snapshot from node 2 (10 of 100 bytes)");
     }
 
     @Test

@@ -41,27 +41,28 @@ class NodeStatusTest {
     @Test
     void to_string_reports_the_complete_status_on_one_line() {
         assertThat(follower().build())
-                .hasToString("node 2 follows node 1 (group 7, ballot 3.1, port 7002); "
-                        + "log: chosen up to slot 120, executed up to 119, cleared up to 50; "
-                        + "snapshot: slot 100 of 2026-03-01T12:00:00Z, on their way [node 2 to node 3: slot 90, 10 of 100 bytes]; "
-                        + "storage: abc, start 4, 5000 bytes durable, room LOW (600 bytes are left); "
-                        + "load: 5 calls with 500 bytes wait, 9000 bytes held, 6 sessions, 8 frames dropped; "
-                        + "peers: connected [1, 3]; membership: founded");
+                .hasToString("node 2 follows node 1 (group 7, ballot 3.1, port 7002); log: chosen up to"
+                        + " slot 120, executed up to 119, cleared up to 50; snapshot: slot 100 written"
+                        + " at 2026-03-01T12:00:00Z, transfers in progress [node 2 to node 3: slot 90,"
+                        + " 10 of 100 bytes]; storage: abc, boot count 4, 5000 bytes durable, disk space"
+                        + " LOW (600 bytes are left); load: 5 pending requests with 500 bytes, 9000"
+                        + " bytes in memory, 6 sessions, 8 frames dropped; peers: connected [1, 3];"
+                        + " membership: bootstrapped");
         assertThat(NodeStatus.builder()
                         .role(Role.STOPPED)
                         .failure(new IllegalStateException("the disk is on fire"))
                         .build()
                         .toString())
-                .startsWith("node 1 has stopped, java.lang.IllegalStateException: the disk is on fire (group 1");
+                .startsWith("node 1 has stopped: java.lang.IllegalStateException: the disk is on fire (group 1");
         assertThat(NodeStatus.builder().awaitedFounders(List.of(3)).build().toString())
                 .startsWith("node 1 knows no leader")
-                .endsWith("waits for the founders [3]");
+                .endsWith("waiting for the initial members [3]");
         assertThat(follower().knownUpTo(130).build().toString())
-                .contains("chosen up to slot 120, elsewhere up to 130, executed up to 119");
+                .contains("chosen up to slot 120, on other members up to 130, executed up to 119");
         assertThat(follower().waitingBytes(70).build().toString())
-                .contains("cleared up to 50, 70 bytes wait for the state machine; snapshot");
+                .contains("cleared up to 50, 70 bytes waiting to be applied; snapshot");
         assertThat(follower().version(4).ownVersion(5).valueBytes(1_000).build().toString())
-                .endsWith("membership: founded, version 4, this node's 5, commands of up to 1000 bytes");
+                .endsWith("membership: bootstrapped, version 4 (this node: 5), commands of up to 1000 bytes");
     }
 
     @Test

@@ -136,11 +136,12 @@ class SettingsTest {
                         .withValueBytes(2 << 20)
                         .problems())
                 .containsExactly(
-                        "memoryBytes 70608864 leaves 1000000 bytes for commands that wait; the largest value has"
-                                + " 2097152",
-                        "memoryBytes 70608864 leaves 500000 bytes for slots in flight; the largest slot has 2101248",
-                        "memoryBytes 70608864 leaves 250000 bytes for a client's frames that arrive; the largest frame"
-                                + " has 3145728");
+                        "memoryBytes 70608864 leaves 1000000 bytes for pending commands, but the"
+                                + " largest value needs 2097152",
+                        "memoryBytes 70608864 leaves 500000 bytes for slots in flight, but the largest"
+                                + " slot needs 2101248",
+                        "memoryBytes 70608864 leaves 250000 bytes for incoming frames from a client,"
+                                + " but the largest frame needs 3145728");
         assertThat(Limits.defaults().withMemoryBytes(1_000).problems())
                 .contains("memoryBytes 1000 must be between 67108871 and 1099511627776");
     }
@@ -210,10 +211,11 @@ class SettingsTest {
         assertThat(founders.problems())
                 .containsExactly(
                         "member 0=a:1: node ids must be positive",
-                        "address a:1 is given to two members, perhaps written in two ways: each needs an address of its own",
-                        "node id 1 is given to two members",
-                        "the first 2 members (phase 1) and the last 2 members (phase 2) of 4 do not meet: the two"
-                                + " sizes must add up to more than 4");
+                        "address a:1 is assigned to two members, possibly with different spellings:"
+                                + " each member needs its own address",
+                        "node id 1 is assigned to two members",
+                        "quorums of 2 members (phase 1) and 2 members (phase 2) out of 4 do not always"
+                                + " intersect: the two sizes must add up to more than 4");
     }
 
     @Test
@@ -232,8 +234,8 @@ class SettingsTest {
                 .containsExactly(
                         "quorums of 4 (phase 1) and 4 (phase 2) must each be between 1 and the number of zones, 3");
         assertThat(zones.withQuorums(1, 2).problems())
-                .containsExactly("the first 1 zones (phase 1) and the last 2 zones (phase 2) of 3 do not meet: the two"
-                        + " sizes must add up to more than 3");
+                .containsExactly("quorums of 1 zones (phase 1) and 2 zones (phase 2) out of 3 do not always"
+                        + " intersect: the two sizes must add up to more than 3");
     }
 
     @Test
@@ -241,8 +243,9 @@ class SettingsTest {
         Membership three = Membership.of("1=a:1", "2=b:2", "3=c:3");
         assertThat(three.withZones("east=1,2").problems())
                 .containsExactly(
-                        "member 3=c:3 has no zone, and others have one: say of each member in which zone it is, or of none",
-                        "all members are in zone east: name three zones or more that fail one by one, or none");
+                        "member 3=c:3 has no zone, but other members do: assign a zone to every member" + " or to none",
+                        "all members are in zone east: use three or more zones that fail"
+                                + " independently, or no zones");
         assertThat(three.withZones("us east=1", "b=2", "c=3").problems())
                 .containsExactly("zone 'us east' must be a short name: at most 63 letters from a to z, digits, '.', '-'"
                         + " and '_'");
@@ -278,15 +281,16 @@ class SettingsTest {
                         "member 1=http://a:1: address 'http://a:1' must look like host:port: leave out http://",
                         "member 2=b:2/paxos: address 'b:2/paxos' must look like host:port: leave out /paxos",
                         "member 3=c: address 'c' must look like host:port",
-                        "member 4=d:0: address 'd:0' has port 0, at which nobody can be reached: write the port at"
-                                + " which the others find this member, and give port 0 to bind(…) if it is to listen on"
-                                + " any free one",
-                        "member 5=e:5,f:6: address 'e:5,f:6' must be one host:port, without spaces: each member has an"
-                                + " address of its own",
+                        "member 4=d:0: address 'd:0' has port 0, which cannot be connected to: specify"
+                                + " the port at which the other members reach this member. To listen on any free"
+                                + " port, pass port 0 to bind(…)",
+                        "member 5=e:5,f:6: address 'e:5,f:6' must be one host:port, without spaces:"
+                                + " each member has its own address",
                         "member 6=::1:7: address '::1:7' has an IPv6 address without brackets: write [::1]:7",
-                        "member 8=G :9: address 'G :9' must be one host:port, without spaces: each member has an"
-                                + " address of its own",
-                        "address LOCALHOST:8 is given to two members, perhaps written in two ways: each needs an address of its own");
+                        "member 8=G :9: address 'G :9' must be one host:port, without spaces: each"
+                                + " member has its own address",
+                        "address LOCALHOST:8 is assigned to two members, possibly with different"
+                                + " spellings: each member needs its own address");
     }
 
     @Test
@@ -294,15 +298,17 @@ class SettingsTest {
         assertThat(Membership.of("1=\uFEFFa:1", "2=b\u00A0:2", "3=c\u200B:3", "4=d\u0000:4", "5=münchen:5")
                         .problems())
                 .containsExactly(
-                        "member 1=\uFEFFa:1: address '\uFEFFa:1' has a character that cannot be seen, U+FEFF, the byte-order"
-                                + " mark of a file: leave it out",
-                        "member 2=b\u00A0:2: address 'b\u00A0:2' has a character that cannot be seen, U+00A0: leave it out",
-                        "member 3=c\u200B:3: address 'c\u200B:3' has a character that cannot be seen, U+200B: leave it out",
-                        "member 4=d\u0000:4: address 'd\u0000:4' has a character that cannot be seen, U+0000: leave it out");
+                        "member 1=\uFEFFa:1: address '\uFEFFa:1' contains an invisible character,"
+                                + " U+FEFF, the byte-order mark of a file: leave it out",
+                        "member 2=b\u00A0:2: address 'b\u00A0:2' contains an invisible character,"
+                                + " U+00A0: leave it out",
+                        "member 3=c\u200B:3: address 'c\u200B:3' contains an invisible character,"
+                                + " U+200B: leave it out",
+                        "member 4=d\u0000:4: address 'd\u0000:4' contains an invisible character,"
+                                + " U+0000: leave it out");
         assertThatThrownBy(() -> Membership.of("\uFEFF1=a:1", "2=b:2"))
-                .hasMessage(
-                        "member '\uFEFF1=a:1' has a character that cannot be seen, U+FEFF, the byte-order mark of a file:"
-                                + " leave it out");
+                .hasMessage("member '\uFEFF1=a:1' contains an invisible character, U+FEFF, the byte-order"
+                        + " mark of a file: leave it out");
     }
 
     @Test
@@ -327,8 +333,8 @@ class SettingsTest {
                                 .containsExactly(
                                         "member 2=b: address 'b' must look like host:port",
                                         "node 4 is not among the members [1=a:1, 2=b, 3=c:3]",
-                                        "storage(…) is missing: give the node a FileStorage",
-                                        "transport(…) is missing: give the node a NettyTransport",
+                                        "storage(…) is missing: configure the node with a FileStorage",
+                                        "transport(…) is missing: configure the node with a NettyTransport",
                                         "group 0 must be positive",
                                         "bind: address 'nowhere' must look like host:port",
                                         "election 60 ms must be at least 4 × heartbeat (50 ms)",

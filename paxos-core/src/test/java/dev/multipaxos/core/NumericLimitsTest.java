@@ -71,6 +71,6 @@ class NumericLimitsTest {
                         cluster.tickAll(1);
                     }
                 })
-                .hasMessageContaining("no ballot: round");
+                .hasMessageContaining("invalid ballot: round");
     }
 }

@@ -215,11 +215,12 @@ class ReconfigurationTest {
         assertThat(settled.isSettled()).isTrue();
         assertThat(settled.isRemoved(3)).isTrue();
         assertThat(settled.problem(early)).isNull();
-        assertThat(settled.problem(new Value.Reconfigure(7, 10, voters(1, 2)))).contains("in slot 10 already");
+        assertThat(settled.problem(new Value.Reconfigure(7, 10, voters(1, 2))))
+                .contains("already took effect in slot 10");
         assertThat(settled.problem(new Value.Reconfigure(8, 0, voters(1, 2)))).contains("version 0", "in slot 10");
         assertThat(settled.problem(new Value.Reconfigure(8, 10, voters(1, 3)))).contains("node 3, which was removed");
         Configuration twin = new Configuration(Quorums.majority(1), List.of(new Voter(4, 401)));
-        assertThat(settled.problem(new Value.Reconfigure(8, 10, twin))).contains("another storage for node 4");
+        assertThat(settled.problem(new Value.Reconfigure(8, 10, twin))).contains("storage id for node 4 that differs");
         int[] many = IntStream.rangeClosed(1, 64).filter(node -> node != 3).toArray();
         assertThat(settled.problem(new Value.Reconfigure(8, 10, voters(many)))).isNull();
         int[] others = IntStream.rangeClosed(5, 66).toArray();

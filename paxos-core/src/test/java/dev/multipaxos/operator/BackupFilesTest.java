@@ -134,7 +134,7 @@ class BackupFilesTest {
         assertThat(BackupReport.verify(file, null).notes())
                 .singleElement()
                 .asString()
-                .contains("only their checksums");
+                .contains("only the checksums of encrypted files");
     }
 
     @Test

@@ -82,7 +82,7 @@ class CommandsTest {
 
         assertThatThrownBy(() -> Commands.count(batch.slice(0, 28)))
                 .isInstanceOf(WireException.class)
-                .hasMessageContaining("it is cut: 28 bytes are left");
+                .hasMessageContaining("it is truncated: 28 bytes are left");
     }
 
     @Test

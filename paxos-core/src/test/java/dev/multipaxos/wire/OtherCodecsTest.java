@@ -67,7 +67,7 @@ class OtherCodecsTest {
         refused(() -> RecordCodec.decode(3, chosenUpTo), "slot 7 comes without a value");
         refused(
                 () -> RecordCodec.decode(4, Format.joined(chosenUpTo, COMMANDS)),
-                "the body has 8 bytes that no head speaks of");
+                "the body has 8 bytes that no header declares");
         refused(
                 () -> RecordCodec.decodeRuntimes(16, RecordCodec.encode(new PeerStorageRecord(0, 5, 1, 1))),
                 "the pinned is node 0");
@@ -76,7 +76,7 @@ class OtherCodecsTest {
         refused(
                 () -> RecordCodec.decodeRuntimes(17, RecordCodec.encode(new BootstrapConfirmedRecord(0))),
                 "no storage is confirmed");
-        refused(() -> RecordCodec.decodeRuntimes(4, chosenUpTo), "record kind 4 is none of the runtime's");
+        refused(() -> RecordCodec.decodeRuntimes(4, chosenUpTo), "record kind 4 does not belong to the runtime");
     }
 
     private static Bytes pinned(int node, long storageId) {
@@ -93,13 +93,13 @@ class OtherCodecsTest {
                 .isEqualTo(new Hello.Client(9, 5, 1));
         refused(
                 () -> HelloCodec.decode(wrap(Greeting.newBuilder().setVersion(9))),
-                "a greeting of version 9 is of an unknown kind; this side speaks version 1");
+                "a handshake of version 9 is of an unknown kind; this side uses version 1");
     }
 
     @Test
     void an_invalid_handshake_is_refused() {
         refused(() -> HelloCodec.decode(Bytes.utf8("GET / HTTP/1.1\r\n\r\n")), "greeting");
-        refused(() -> HelloCodec.decode(Bytes.EMPTY), "a greeting without a version");
+        refused(() -> HelloCodec.decode(Bytes.EMPTY), "a handshake without a version");
         refused(
                 () -> HelloCodec.decode(
                         wrap(Greeting.newBuilder().setVersion(1).setClient(ClientGreeting.newBuilder()))),
@@ -115,18 +115,19 @@ class OtherCodecsTest {
         BootstrapConfig.Founder one = new BootstrapConfig.Founder(1, "a:1");
         BootstrapConfig.Founder two = new BootstrapConfig.Founder(2, "b:1");
 
-        assertNotEncoded(majorityRecord(1024, 1), "a founding record with 0 founders; there must be 1 to 64");
+        assertNotEncoded(majorityRecord(1024, 1), "a bootstrap configuration with 0 members; there must be 1 to 64");
         assertNotEncoded(
                 majorityRecord(1024, 1, two, one),
-                "founder 1 after 2; founders have positive ids, each once, ascending");
-        assertNotEncoded(majorityRecord(1024, 1, one, one), "founder 1 after 1");
-        assertNotEncoded(majorityRecord(1024, 1, new BootstrapConfig.Founder(1, "")), "founder 1 has no address");
+                "initial member 1 after 2; ids must be positive, unique and ascending");
+        assertNotEncoded(majorityRecord(1024, 1, one, one), "initial member 1 after 1");
+        assertNotEncoded(
+                majorityRecord(1024, 1, new BootstrapConfig.Founder(1, "")), "initial member 1 has no address");
         assertNotEncoded(majorityRecord(0, 1, one), "alpha is 0 but must be positive");
-        assertNotEncoded(majorityRecord(1024, 3, one, two), "a quorum of 3 for phase 1 among 2 founders");
+        assertNotEncoded(majorityRecord(1024, 3, one, two), "a quorum of 3 for phase 1 among 2 members");
         BootstrapConfig.Founder east = new BootstrapConfig.Founder(1, "a:1", "east");
         assertNotEncoded(
-                majorityRecord(1024, 1, east, two), "founder 1 has a zone, and the quorum system is `majority`");
-        assertNotEncoded(zones(1, east, two), "founder 2 has no zone, and the quorum system is `zones`");
+                majorityRecord(1024, 1, east, two), "initial member 1 has a zone, but the quorum system is `majority`");
+        assertNotEncoded(zones(1, east, two), "initial member 2 has no zone, but the quorum system is `zones`");
         assertNotEncoded(
                 zones(2, east, new BootstrapConfig.Founder(2, "b:1", "east")),
                 "a quorum of 2 for phase 1 among 1 zones");
@@ -163,7 +164,7 @@ class OtherCodecsTest {
         Greeting.Builder greeting = Greeting.newBuilder()
                 .setVersion(1)
                 .setMember(MemberGreeting.newBuilder().setGroup(1).setFrom(1).setZone("east".repeat(16)));
-        refused(() -> HelloCodec.decode(wrap(greeting)), "a zone whose name has 64 characters; 63 are the most");
+        refused(() -> HelloCodec.decode(wrap(greeting)), "a zone name of 64 characters; the maximum is 63");
     }
 
     @Test

@@ -155,15 +155,15 @@ class PeerCodecTest {
         Message accept = new Message.Accept(BALLOT, 7, BATCH, 6);
         Bytes head = PeerCodec.head(ENVELOPE, accept);
 
-        refused(Format.joined(head, Bytes.utf8("command")), "the head speaks of 8 more bytes, the body has 7");
-        refused(Format.joined(head, Bytes.utf8("commands!")), "the body has 1 bytes that no head speaks of");
+        refused(Format.joined(head, Bytes.utf8("command")), "the header declares 8 more bytes, but the body has 7");
+        refused(Format.joined(head, Bytes.utf8("commands!")), "the body has 1 bytes that no header declares");
         refused(
                 Format.joined(PeerCodec.head(ENVELOPE, new Message.Holds(1)), Bytes.utf8("x")),
-                "the body has 1 bytes that no head speaks of");
-        refused(head.slice(0, head.length() - 1), "it was cut, or is no head");
+                "the body has 1 bytes that no header declares");
+        refused(head.slice(0, head.length() - 1), "the data is truncated or has no header");
         refused(
                 SchemaTest.envelope().setForward(PeerProto.Forward.newBuilder().setBodyBytes(-1)),
-                "the head speaks of -1 more bytes, the body has 0");
+                "the header declares -1 more bytes, but the body has 0");
     }
 
     @Test
@@ -199,7 +199,7 @@ class PeerCodecTest {
                         .setCatchUpRequest(PeerProto.CatchUpRequest.newBuilder()
                                 .setFromSlot(4)
                                 .setToSlot(3)),
-                "no range of slots: 4..3");
+                "invalid range of slots: 4..3");
         refused(
                 SchemaTest.envelope()
                         .setCatchUpReply(PeerProto.CatchUpReply.newBuilder()
@@ -230,7 +230,7 @@ class PeerCodecTest {
                 SchemaTest.envelope()
                         .setSnapshotRequest(
                                 PeerProto.SnapshotRequest.newBuilder().setId(id).setMaxBytes(-1)),
-                "the part wanted of a snapshot is -1");
+                "the requested snapshot chunk size is -1");
         refused(
                 SchemaTest.envelope()
                         .setSnapshotOffer(PeerProto.SnapshotOffer.newBuilder()
@@ -241,8 +241,8 @@ class PeerCodecTest {
 
     @Test
     void vote_ranges_must_ascend_with_gaps_between_them() {
-        refused(votes(0L, 4L), "no range of slots: 0..4");
-        refused(votes(5L, 4L), "no range of slots: 5..4");
+        refused(votes(0L, 4L), "invalid range of slots: 0..4");
+        refused(votes(5L, 4L), "invalid range of slots: 5..4");
         refused(votes(5L, 6L, 7L, 8L), "range 7..8 does not come after 6 with a gap");
         refused(votes(5L, 6L, 1L, 2L), "range 1..2 does not come after 6 with a gap");
         refused(votes(5L, Long.MAX_VALUE, 6L, 7L), "range 6..7 does not come after " + Long.MAX_VALUE + " with a gap");
@@ -270,7 +270,7 @@ class PeerCodecTest {
         refused(promise(5, 9, entry(7), entry(6)), "entry of slot 6 after 7");
         refused(promise(5, 9, entry(4)), "entries 4..4 in a chunk of 5..9");
         refused(promise(5, 9, entry(5), entry(10)), "entries 5..10 in a chunk of 5..9");
-        refused(promise(5, 4), "no range of slots: 5..4");
+        refused(promise(5, 4), "invalid range of slots: 5..4");
         refused(
                 promise(5, 9, PeerProto.Entry.newBuilder().setSlot(5).setValue(NO_OP)),
                 "the ballot is missing"); // Only a chosen entry may lack a ballot.
