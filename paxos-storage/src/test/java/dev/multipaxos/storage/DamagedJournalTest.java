@@ -50,7 +50,7 @@ class DamagedJournalTest extends SmallSegments {
         assertThat(Fixture.contents(other)).isEmpty();
         String only = JournalFiles.segment(disk, 0);
         disk.put(only, other.bytes(JournalFiles.segment(other, 0)));
-        assertStartFails(only, "not the one that was here");
+        assertStartFails(only, "the file was replaced");
     }
 
     @ParameterizedTest
@@ -76,7 +76,7 @@ class DamagedJournalTest extends SmallSegments {
         write(1, 5);
         damageHeader(0, 1);
         damageHeader(0, 2);
-        assertStartFails(JournalFiles.segment(disk, 0), "promised and accepted is lost");
+        assertStartFails(JournalFiles.segment(disk, 0), "promises and votes are lost");
     }
 
     @Test
@@ -84,7 +84,7 @@ class DamagedJournalTest extends SmallSegments {
         write(1, 5);
         damageHeader(0, 2);
         damageHeader(1, 0);
-        assertStartFails(JournalFiles.segment(disk, 0), "promised and accepted is lost");
+        assertStartFails(JournalFiles.segment(disk, 0), "promises and votes are lost");
     }
 
     @Test

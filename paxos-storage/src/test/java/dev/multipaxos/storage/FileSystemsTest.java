@@ -90,6 +90,6 @@ class FileSystemsTest {
         assertThat(disk.volumeBytes()).isEqualTo(Files.getFileStore(temp).getTotalSpace());
         assertThatThrownBy(new FileSystemDisk(temp.resolve("nowhere"))::usableBytes)
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("nowhere: the file system does not say how large it is");
+                .hasMessageContaining("nowhere: the file system does not report its size");
     }
 }

@@ -166,7 +166,7 @@ class InspectionTest extends SmallSegments {
     @ValueSource(strings = {IdentityFile.FILE, Manifest.FILE})
     void a_corrupt_unparsable_or_missing_identity_or_manifest_is_reported(String file) throws Exception {
         disk.bytes(file)[20] ^= 1;
-        assertCorruption(file, 0, "the next start puts that right");
+        assertCorruption(file, 0, "the next start repairs it");
         disk.bytes(file)[4096 + 20] ^= 1;
         assertCorruption(file, 0, "both copies");
         new RedundantFile(disk, file, file.equals(IdentityFile.FILE) ? IdentityFile.MAGIC : Manifest.MAGIC, 1)
@@ -181,7 +181,7 @@ class InspectionTest extends SmallSegments {
         Manifest other =
                 Manifest.first(1234, JournalFiles.manifest(disk).segments().get(0));
         new RedundantFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).write(other.encode());
-        assertCorruption(Manifest.FILE, 0, "another storage");
+        assertCorruption(Manifest.FILE, 0, "a different storage");
     }
 
     @Test
@@ -214,7 +214,7 @@ class InspectionTest extends SmallSegments {
         disk.bytes(second)[SegmentHeader.COPY_BYTES + 20] ^= 1;
         assertCorruption(second, 0, "both copies");
         disk.put(second, disk.bytes(JournalFiles.segment(disk, 0)).clone());
-        assertCorruption(second, 0, "its header names another");
+        assertCorruption(second, 0, "its header names a different segment");
         laterFormat(disk.bytes(second));
         assertCorruption(second, 0, "format 9");
         disk.remove(second);
@@ -258,7 +258,7 @@ class InspectionTest extends SmallSegments {
         String only = JournalFiles.segment(disk, 0);
         int record = JournalFiles.record(disk, only, 1);
         JournalFiles.damage(disk, only, record);
-        assertCorruption(only, record, "though it was durable");
+        assertCorruption(only, record, "although it was durable");
         assertThat(inspectDisk().of("record")).containsExactly("record 1 2");
     }
 
@@ -268,7 +268,7 @@ class InspectionTest extends SmallSegments {
         String first = JournalFiles.segment(disk, 0);
         int record = JournalFiles.record(disk, first, 2);
         JournalFiles.damage(disk, first, record);
-        assertCorruption(first, record, "though it was durable");
+        assertCorruption(first, record, "although it was durable");
         assertThat(inspectDisk().of("end")).startsWith(line("end", first, JournalFiles.batch(disk, first, 3), 0));
     }
 
@@ -351,6 +351,6 @@ class InspectionTest extends SmallSegments {
         assertThat(visitor.of("damage"))
                 .singleElement()
                 .asString()
-                .contains(line(only, JournalFiles.record(disk, only, 1)), "does not have the key");
+                .contains(line(only, JournalFiles.record(disk, only, 1)), "modified without the key");
     }
 }

@@ -165,7 +165,7 @@ class KeyRotationTest {
             assertThat(storage.encryption().currentKey()).isEqualTo("2025");
             assertThat(storage.encryption().problem()).contains("withEncryptionRequired");
         }
-        assertThatThrownBy(this::requiringEncryption).hasMessageContaining("no key for new files");
+        assertThatThrownBy(this::requiringEncryption).hasMessageContaining("no key is specified for new files");
         assertThatThrownBy(Fixture.on(disk)::withEncryptionRequired).isInstanceOf(IllegalStateException.class);
     }
 

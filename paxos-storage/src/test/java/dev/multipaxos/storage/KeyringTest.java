@@ -59,7 +59,7 @@ class KeyringTest {
         assertThat(new Keyring(keys, "", Runnable::run).ofFile(how)).isEqualTo(keyring.ofFile(how));
         keys.add("2025", 99);
         assertThatThrownBy(() -> new Keyring(keys, "", Runnable::run).ofFile(how))
-                .hasMessageContaining("another key");
+                .hasMessageContaining("a different key");
     }
 
     @Test
@@ -126,8 +126,8 @@ class KeyringTest {
     void a_short_or_unavailable_key_is_rejected_with_a_clear_message() {
         keys.keys.put("2025", new SecretKeySpec(new byte[16], "AES"));
         assertThatThrownBy(keyring::choose).hasMessageContaining("key '2025' has 16 bytes, and must have 32");
-        keys.failure = new IOException("the vault does not answer");
-        assertThatThrownBy(keyring::choose).hasMessageContaining("for new files: the vault does not answer.");
+        keys.failure = new IOException("the vault does not respond");
+        assertThatThrownBy(keyring::choose).hasMessageContaining("for new files: the vault does not respond.");
     }
 
     @Test

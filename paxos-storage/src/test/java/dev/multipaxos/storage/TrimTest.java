@@ -111,7 +111,7 @@ class TrimTest extends SmallSegments {
         assertThatThrownBy(() -> Fixture.contents(mixed))
                 .isInstanceOf(StorageException.class)
                 .hasMessageContaining(newest.substring(0, 8))
-                .hasMessageContaining("does not name it");
+                .hasMessageContaining("does not list it");
 
         old.remove(Manifest.FILE);
         old.put(Manifest.FILE, disk.bytes(Manifest.FILE));

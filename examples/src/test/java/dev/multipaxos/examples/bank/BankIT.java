@@ -20,7 +20,7 @@ class BankIT {
                 Bank.commandLine(out, out).execute("--seconds", "9", "--clients", "4", "--dir", directory.toString());
         assertThat(code).as(output.toString()).isZero();
         assertThat(output.toString())
-                .containsPattern("member [123], which led, is killed")
-                .containsPattern("all members hold the same: total 1000000 digest [0-9a-f]{8}");
+                .containsPattern("killed the leader, member [123]")
+                .containsPattern("all members hold the same data: total 1000000 digest [0-9a-f]{8}");
     }
 }

@@ -98,7 +98,7 @@ class CounterMemberIT {
         start(0);
         await("the member with the empty volume is refused")
                 .atMost(TIMEOUT)
-                .until(() -> pods.get(0).output().contains("node 1 has lost its memory"));
+                .until(() -> pods.get(0).output().contains("node 1 has lost its data"));
         await("the refused member exits")
                 .atMost(TIMEOUT)
                 .until(() -> !pods.get(0).isAlive());

@@ -84,7 +84,7 @@ class ConfigurationIT {
     }
 
     private static boolean logsRefusal(ServerProcess server) {
-        return server.output().contains("another cluster, or was founded differently");
+        return server.output().contains("another cluster, or was bootstrapped differently");
     }
 
     @Test

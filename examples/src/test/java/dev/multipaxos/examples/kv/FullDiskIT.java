@@ -17,7 +17,7 @@ class FullDiskIT {
     private static final int OUTSTANDING = 2;
     private static final int MORE = 500;
     private static final String FULL = "the disk is nearly full";
-    private static final String AGAIN = "the disk has room again";
+    private static final String AGAIN = "the disk has enough free space again";
 
     @RegisterExtension
     private final KvCluster cluster = KvCluster.onThisMachine("--segment-mib", "4");

@@ -77,7 +77,7 @@ class KvCodecTest {
             Bytes cut = Bytes.wrap(bytes, 0, length);
             assertThatThrownBy(() -> KvCodec.answers().decode(cut))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("no answer of this store");
+                    .hasMessageContaining("cannot decode a response of");
         }
     }
 

@@ -41,7 +41,7 @@ class KvTest {
         assertThat(run("cas", "key", "old", "new", "--if-absent")).isEqualTo(Kv.USAGE);
         assertThat(err.toString()).contains("needs only KEY NEW");
         assertThat(run("cas", "key", "new", "--if-absent", "--revision", "3")).isEqualTo(Kv.USAGE);
-        assertThat(err.toString()).contains("exclude each other");
+        assertThat(err.toString()).contains("are mutually exclusive");
     }
 
     @Test
@@ -61,10 +61,12 @@ class KvTest {
     void a_server_needs_either_members_or_join(@TempDir Path directory) {
         String data = directory.toString();
         assertThat(run("server", "--data", data)).isEqualTo(Kv.USAGE);
-        assertThat(err.toString()).contains("--members is missing, or --join");
+        assertThat(err.toString()).contains("--members is missing; use --join");
         assertThat(run("server", "--data", data, "--members", "1=127.0.0.1:7001", "--join", "127.0.0.1:7001"))
                 .isEqualTo(Kv.USAGE);
-        assertThat(err.toString()).contains("exclude each other").contains("--join and --address belong together");
+        assertThat(err.toString())
+                .contains("are mutually exclusive")
+                .contains("--join and --address must be used together");
     }
 
     @Test
@@ -82,10 +84,10 @@ class KvTest {
                 "nowhere");
         assertThat(exit).isEqualTo(Kv.USAGE);
         assertThat(err.toString())
-                .contains("server 9 cannot run like this")
+                .contains("server 9 has an invalid configuration")
                 .contains("'four' must look like 1=host:port")
                 .contains("'127.0.0.1' must look like host:port")
-                .contains("node id 1 is given to two members")
+                .contains("node id 1 is assigned to two members")
                 .contains("--id 9 is not among the members")
                 .contains("is not a directory")
                 .contains("--bind 'nowhere' must look like host:port");

@@ -50,11 +50,11 @@ class MembersIT {
             KvCluster.finish(load);
         }
         cluster.verify(workload, ledger);
-        assertThat(output.toString()).contains("Done: the members are 4, 5, 6. What server 3 kept can be deleted");
+        assertThat(output.toString()).contains("Done: the members are 4, 5, 6. The data of server 3 can be deleted");
 
         assertThat(members()).isEqualTo(Kv.OK);
         assertThat(output.toString()).contains("4  " + cluster.address(4), "  leads");
         assertThat(members("add", "3")).isEqualTo(Kv.FAILED);
-        assertThat(output.toString()).contains("node 3 was removed, and a removed id never returns");
+        assertThat(output.toString()).contains("node 3 was removed, and ids are never reused");
     }
 }

@@ -21,12 +21,12 @@ class LedgerIT {
         assertThat(output.toString())
                 .containsSubsequence(
                         "Watch the ranges at http://127.0.0.1:",
-                        "has split by itself",
+                        "has split automatically",
                         "kill -9 client-1",
                         "kill -9 host-",
-                        "starts again",
-                        "nothing is held or left decided",
-                        "the total by a transaction: 1,000,000",
+                        "restarts",
+                        "no held keys or pending decisions remain",
+                        "the total read by a transaction: 1,000,000",
                         "each is there once",
                         "OK");
         assertThat(directory).isEmptyDirectory();

@@ -70,6 +70,6 @@ class LedgerTest {
         assertThat(output(0, "--help")).contains("--seconds", "Exit codes");
         assertThat(output(2, "--seconds", "0")).startsWith("--seconds 0 must be at least 1");
         assertThat(output(2, "--seconds", "soon")).contains("'soon' is not an int");
-        assertThat(output(2, "--dir", file.toString())).startsWith("no directory can be made in " + file);
+        assertThat(output(2, "--dir", file.toString())).startsWith("cannot create a directory in " + file);
     }
 }

@@ -43,7 +43,7 @@ final class Lanes implements StateMachine<String, String> {
         long number = Long.parseLong(command.substring(command.indexOf(' ') + 1, command.indexOf(';')));
         long before = lanes.getOrDefault(lane, 0L);
         if (number != before + 1 && wrong.equals("nothing")) {
-            wrong = lane + " " + number + " behind " + before;
+            wrong = lane + " " + number + " after " + before;
         }
         lanes.put(lane, number);
         return Long.toString(number);

@@ -147,7 +147,8 @@ class UpgradeIT {
             MembershipChange change = added.members().add(4);
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(change.progress().why())
-                            .contains("node 3 ", "runs a version of the library that does not know changes"));
+                            .containsPattern("node 3[ ,]")
+                            .contains("runs a version of the library that does not support membership changes"));
             cluster.awaitMore();
             cluster.member(3).kill();
             assertThat(change.future().join()).containsExactly(1, 2, 3, 4);
@@ -187,7 +188,7 @@ class UpgradeIT {
         cluster.awaitCaughtUp(1);
         cluster.awaitMore();
         cluster.awaitCaughtUp(1);
-        assertThat(cluster.log(1)).contains("a write that was not finished");
+        assertThat(cluster.log(1)).contains("an unfinished write");
     }
 
     /** Runs a single-member cluster that takes a snapshot, continues, and halts while it executes its last command. */

@@ -204,7 +204,7 @@ class EncryptionTest {
         assertRefused(new Keys("2026"), "journal-", "encrypted with key '2025'", "not among the keys");
         Keys wrong = new Keys();
         wrong.add("2025", 99);
-        assertRefused(wrong, "journal-", "another key than the one that now has the id '2025'");
+        assertRefused(wrong, "journal-", "a different key than the one that now has the id '2025'");
         startAndAppend(keys, 1);
     }
 
@@ -226,11 +226,11 @@ class EncryptionTest {
     void unusable_keys_are_reported_before_any_file_is_written() throws Exception {
         Keys none = new Keys();
         none.current = "2026";
-        assertUnusable(none, "key '2026' is to be used for new files, but is not there");
+        assertUnusable(none, "key '2026' is to be used for new files, but is not supplied");
         none.current = " \n".repeat(600);
         assertUnusable(none, "the id of the key for new files has 1200 bytes");
-        none.failure = new IOException("the vault does not answer");
-        assertUnusable(none, "the vault does not answer");
+        none.failure = new IOException("the vault does not respond");
+        assertUnusable(none, "the vault does not respond");
     }
 
     private void assertUnusable(Keys with, String what) {
@@ -245,7 +245,7 @@ class EncryptionTest {
         try (FileStorage storage = on(disk, keys)) {
             Fixture.start(storage);
             append(storage);
-            keys.failure = new IOException("the vault does not answer");
+            keys.failure = new IOException("the vault does not respond");
             for (int i = 0; i < 9; i++) {
                 append(storage);
             }
@@ -267,7 +267,7 @@ class EncryptionTest {
                 append(storage);
             }
         }
-        assertRefused(keys, "another key than the one that now has the id '2025'");
+        assertRefused(keys, "a different key than the one that now has the id '2025'");
         keys.keys.put("2025", before);
         startAndAppend(keys, 1);
     }

@@ -125,19 +125,19 @@ class KeyFileTest {
         assertThat(key("2025")).isEqualTo(OLD);
         write("2025 " + OLD_TEXT, "2025 " + NEW_TEXT);
         assertThatThrownBy(() -> keys.key("2025"))
-                .hasMessageContaining("line 2: an earlier line has another key with the id '2025'");
+                .hasMessageContaining("line 2: an earlier line has a different key with the id '2025'");
     }
 
     @Test
     void a_missing_empty_unreadable_or_oversized_key_file_is_reported() throws Exception {
-        assertThatThrownBy(keys::current).hasMessageContaining(file + ", the file with the keys, is not there");
+        assertThatThrownBy(keys::current).hasMessageContaining(file + ", the key file, does not exist");
         write("# nothing yet");
         assertThatThrownBy(keys::current).hasMessageContaining(file + " has no key");
         Files.write(file, ("2025 " + OLD_TEXT).getBytes(StandardCharsets.UTF_16)); // as PowerShell writes it
-        assertThatThrownBy(keys::current).hasMessageContaining("not text in UTF-8");
+        assertThatThrownBy(keys::current).hasMessageContaining("not UTF-8 text");
         StorageKeys directory = StorageKeys.file(Objects.requireNonNull(file.getParent()));
         assertThatThrownBy(directory::current)
-                .hasMessageContaining(file.getParent() + ", the file with the keys, cannot be read");
+                .hasMessageContaining(file.getParent() + ", the key file, cannot be read");
         Files.write(file, new byte[2 * 1024 * 1024]);
         assertThatThrownBy(keys::current).hasMessageContaining("too large");
     }

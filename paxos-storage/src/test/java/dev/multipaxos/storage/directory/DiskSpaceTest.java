@@ -24,9 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 class DiskSpaceTest {
 
     private static final int RECORD_BYTES = 1_000;
-    private static final String REASON =
-            "below 200000 values are refused, from 300000 on they are taken again, below 400000 there is a"
-                    + " warning; see FileStorage.withSpaceWatermarks";
+    private static final String REASON = "values are refused below 200000 free bytes and accepted again from 300000,"
+            + " and the warning threshold is 400000; see FileStorage.withSpaceWatermarks";
 
     private final MemoryDisk disk = new MemoryDisk();
     private final List<Stored> synced = new ArrayList<>();
@@ -127,7 +126,7 @@ class DiskSpaceTest {
             }
             assertThat(storage.space().reason())
                     .isEqualTo("the next segment or the reserve, " + SEGMENT_BYTES
-                            + " bytes each, could not be made; see FileStorage.withSegmentBytes");
+                            + " bytes each, could not be created; see FileStorage.withSegmentBytes");
             assertThat(disk.journals()).hasSize(1);
             write(storage);
             write(storage);

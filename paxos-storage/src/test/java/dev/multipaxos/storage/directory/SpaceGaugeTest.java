@@ -23,7 +23,8 @@ class SpaceGaugeTest {
         disk.capacity = 179_999;
         gauge.setSegmentBytes(100_000, false);
         assertThat(gauge.space().level()).isEqualTo(Level.LOW);
-        assertThat(gauge.space().reason()).contains("below 120000 values are refused", "below 180000 there is a");
+        assertThat(gauge.space().reason())
+                .contains("values are refused below 120000", "the warning threshold is 180000");
     }
 
     @Test
@@ -39,7 +40,7 @@ class SpaceGaugeTest {
         disk.capacity = 4 * SEGMENT_BYTES;
         gauge.setSegmentBytes(SEGMENT_BYTES, false);
         gauge.segmentMade(false);
-        assertThat(gauge.space().reason()).contains("could not be made");
+        assertThat(gauge.space().reason()).contains("could not be created");
         disk.capacity--;
         gauge.measure();
         assertThat(gauge.space().reason()).contains("values are refused");

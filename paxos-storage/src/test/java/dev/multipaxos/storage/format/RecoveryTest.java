@@ -438,7 +438,7 @@ class RecoveryTest {
         assertThat(lost.code()).isEqualTo(Code.DAMAGED);
         assertThat(lost)
                 .hasMessageContaining("offset " + borders.get(1))
-                .hasMessageContaining("promised and accepted is lost")
+                .hasMessageContaining("promises and votes are lost")
                 .hasMessageContaining("this member is lost");
     }
 

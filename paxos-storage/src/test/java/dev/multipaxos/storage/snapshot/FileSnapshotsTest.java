@@ -192,7 +192,7 @@ class FileSnapshotsTest {
                                 StorageException.class,
                                 e -> assertThat(e.code()).isEqualTo(Code.IO_FAILED))
                         .hasMessageContaining("snapshot-1-")
-                        .hasMessageContaining("the journal goes on");
+                        .hasMessageContaining("the journal is not affected");
                 assertThat(files()).hasSize(1);
                 assertThat(storage.snapshots().latest(1)).isEqualTo(old);
             }
@@ -300,7 +300,7 @@ class FileSnapshotsTest {
         assertThatThrownBy(() -> read(storage, newer))
                 .hasMessageStartingWith("IO_FAILED")
                 .hasMessageContaining(disk.unreadable + ": offset 64: cannot be read")
-                .hasMessageContaining("tried again");
+                .hasMessageContaining("kept and retried");
         assertThatThrownBy(() -> storage.snapshots().latest(1)).hasMessageStartingWith("IO_FAILED");
         SnapshotStore.Id older = commit(storage, 1, 4, content(4, 100));
         assertThat(storage.snapshots().latest(1)).isEqualTo(older);

@@ -144,7 +144,8 @@ class LinearizabilityCheckerTest {
                 .answered(3, 5, 6, get("x"), some(2)));
         assertBlames(verdict, 3L);
         assertThat(verdict.message())
-                .contains("All is explained if these were executed, though their callers were told not")
+                .contains("The history is explained if these operations were executed,"
+                        + " although they were reported as not executed")
                 .containsPattern("#2 +client 2 .*Put\\[key=x, value=2].*not executed");
     }
 
@@ -206,7 +207,7 @@ class LinearizabilityCheckerTest {
                 .check(historyBuilder.answered(1, 3, 4, "b", null).history());
         assertBlames(verdict, 1L, 2L);
         assertThat(verdict.message())
-                .contains("If it says that the answer is not known, the outcome is Outcome.Executed.");
+                .contains("If null means that the result is unknown, record Outcome.Executed instead.");
     }
 
     @Test
@@ -287,7 +288,7 @@ class LinearizabilityCheckerTest {
                 .answered(2, 7, 8, get("x"), some(1)));
         assertThat(verdict.message().lines().map(String::strip))
                 .containsExactly(
-                        "NOT LINEARIZABLE: no order explains these answers on x, whatever others did",
+                        "NOT LINEARIZABLE: no order explains these results on x, regardless of the other operations",
                         "#3  client 1          3        6      |-|       Put[key=x, value=2]  -> Optional[1]",
                         "#4  client 2          7        8          |-|   Get[key=x]  -> Optional[1]",
                         "Others (2):",
@@ -319,8 +320,8 @@ class LinearizabilityCheckerTest {
         assertThat(verdict.message())
                 .startsWith(
                         "UNDECIDED: 10000 steps were not enough for partition the whole object, 41 operations, 40 of"
-                                + " them without an answer; allow more with the argument stepsMax of the constructor"
-                                + " LinearizabilityChecker(specification, stepsMax), ");
+                                + " them without a response;"
+                                + " raise stepsMax in LinearizabilityChecker(specification, stepsMax), ");
         assertThatThrownBy(verdict::orThrow).isInstanceOf(AssertionError.class);
         assertBlames(new LinearizabilityChecker<>(QUEUE).check(hard(5).history()), 6L);
     }

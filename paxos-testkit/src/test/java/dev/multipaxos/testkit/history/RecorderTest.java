@@ -97,14 +97,14 @@ class RecorderTest {
         recorder.answered(id, 1);
         assertThatIllegalStateException()
                 .isThrownBy(() -> recorder.unknown(id))
-                .withMessage("it has returned already: #0 client 1 [0, 1] 1 -> 1");
+                .withMessage("the operation has already returned: #0 client 1 [0, 1] 1 -> 1");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Operation<>(3, 1, 1, 5, 4, new Outcome.Answered<>(1)))
                 .withMessage("operation 3 was invoked at 5 and cannot have returned at 4: -> 1");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> recorder.executed(7))
-                .withMessage("no operation has the id 7: say invoked() before a call, and take the id that it answers;"
-                        + " 1 were invoked until now");
+                .withMessage("no operation has the id 7: call invoked() before each request and use the id"
+                        + " that it returns; operations so far: 1");
         Operation<Integer, Integer> one = new Operation<>(3, 1, 1, 5, 6, new Outcome.Answered<>(1));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> History.of(List.of(one, one)))
@@ -119,8 +119,8 @@ class RecorderTest {
     void an_operation_with_a_null_outcome_is_rejected_with_advice() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Operation<>(3, 1, "write 7", 5, 6, null))
-                .withMessage(
-                        "operation 3 of client 1, write 7, has no outcome, but null; say new Outcome.Executed<>() if it was"
-                                + " executed and the answer is not known, new Outcome.Unknown<>() if that is not known either");
+                .withMessage("operation 3 of client 1, write 7, has a null outcome; use new Outcome.Executed<>()"
+                        + " if it was executed with an unknown result,"
+                        + " or new Outcome.Unknown<>() if it may not have been executed");
     }
 }

@@ -44,7 +44,7 @@ class TransactionCheckerTest {
         Optional<Anomaly> anomaly = TransactionChecker.byDependencies(history, Order.REAL_TIME);
 
         assertThat(anomaly.orElseThrow()).hasToString("""
-                G2, a circle with several missed writes:
+                G2, a cycle with several missed writes:
                   T0 -> T1: T0 read x = [], without the 2 that T1 appended
                   T1 -> T0: T1 read y = [], without the 1 that T0 appended
                 where
@@ -180,7 +180,7 @@ class TransactionCheckerTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() ->
                         byDependencies(run.then(ABORTED, write("r", 1)).history(), Order.ANY))
-                .withMessageContainingAll("1 is written to r twice", "a value of its own", "T0 = ", "T1 = ");
+                .withMessageContainingAll("1 is written to r twice", "a unique value for each write", "T0 = ", "T1 = ");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> byTimestamps(run.then(UNKNOWN, write("r", 1)).history(), Order.ANY));
     }
@@ -192,7 +192,7 @@ class TransactionCheckerTest {
         assertThat(byDependencies(reading, Order.REAL_TIME)).isEmpty();
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> byTimestamps(reading, Order.ANY))
-                .withMessageContainingAll("T1 has no timestamp", "record the one");
+                .withMessageContainingAll("T1 has no timestamp", "record the timestamp");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> byDependencies(List.of(stamped, unstamped(COMMITTED, write("r", 2))), Order.ANY))
                 .withMessageContainingAll("T1 has no timestamp", "writes to r");
@@ -208,7 +208,7 @@ class TransactionCheckerTest {
     void a_key_used_as_both_list_and_register_and_an_end_before_the_begin_are_rejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Run().ok(append("x", 1)).ok(read("x", 1)).isSerializable())
-                .withMessageContainingAll("x is used as a list and as a register", "T1 = ");
+                .withMessageContainingAll("x is used both as a list and as a register", "T1 = ");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> at(1, 5, 4, 0, list("x")))
                 .withMessageContaining("cannot have ended at 4");

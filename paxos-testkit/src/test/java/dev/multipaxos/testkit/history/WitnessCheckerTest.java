@@ -55,8 +55,8 @@ class WitnessCheckerTest {
         log.readAfter(2, 0);
         assertThat(ofMap())
                 .containsExactly("real time: #1 client 1 [1, 2] Put[key=x, value=1] -> Optional.empty in slot 1 index 0"
-                        + " returned before the call of #2 client 2 [3, 4] Get[key=x] -> Optional.empty behind slot 0,"
-                        + " but stands behind it");
+                        + " returned before the call of #2 client 2 [3, 4] Get[key=x] -> Optional.empty after slot 0,"
+                        + " but is ordered after it");
     }
 
     @Test
@@ -65,8 +65,8 @@ class WitnessCheckerTest {
         log.executed(1, 1, 0);
         log.readAfter(2, 1);
         assertThat(ofMap())
-                .containsExactly("answers: #2 client 2 [3, 4] Get[key=x] -> Optional.empty behind slot 1"
-                        + " should have been answered Optional[1]");
+                .containsExactly("answers: #2 client 2 [3, 4] Get[key=x] -> Optional.empty after slot 1"
+                        + " should have returned Optional[1]");
     }
 
     @Test
@@ -75,7 +75,7 @@ class WitnessCheckerTest {
         log.readAfter(1, 0);
         assertThat(ofCounter())
                 .containsExactly(
-                        "answers: #1 client 1 [1, 2] 1 -> 1 behind slot 0 is no read, it changes the state from 0 to 1");
+                        "answers: #1 client 1 [1, 2] 1 -> 1 after slot 0 is not a read: it changes the state from 0 to 1");
     }
 
     @Test
@@ -84,7 +84,7 @@ class WitnessCheckerTest {
         log.executed(1, 1, 0);
         log.executed(2, 1, 1);
         assertThat(ofCounter())
-                .containsExactly("answers: #2 client 2 [2, 3] 1 -> 1 in slot 1 index 1 should have been answered 2");
+                .containsExactly("answers: #2 client 2 [2, 3] 1 -> 1 in slot 1 index 1 should have returned 2");
     }
 
     @Test
@@ -92,7 +92,7 @@ class WitnessCheckerTest {
         counter.answered(1, 1, 2, 1, 1).answered(2, 3, 4, 0, 0);
         log.readAfter(2, 0);
         assertThat(ofCounter())
-                .containsExactly("exactly once: #1 client 1 [1, 2] 1 -> 1 was answered, but was not executed");
+                .containsExactly("exactly once: #1 client 1 [1, 2] 1 -> 1 received a response, but was not executed");
     }
 
     @Test
@@ -181,7 +181,8 @@ class WitnessCheckerTest {
     @Test
     void a_command_that_no_client_invoked_is_found() {
         log.executed(7, 1, 0);
-        assertThat(ofCounter()).containsExactly("validity: nobody asked for #7, which was executed in slot 1 index 0");
+        assertThat(ofCounter())
+                .containsExactly("validity: no client requested #7, which was executed in slot 1 index 0");
     }
 
     @Test
@@ -191,8 +192,8 @@ class WitnessCheckerTest {
         log.executed(2, 1, 1, 7);
         assertThat(ofCounter())
                 .containsExactly(
-                        "validity: #1 client 1 [5, 6] 1 -> 1 was executed in slot 1 index 0 at 4, before it was asked for",
-                        "real time: #2 client 2 [5, 6] 1 -> 2 was answered before it was executed in slot 1 index 1 at 7");
+                        "validity: #1 client 1 [5, 6] 1 -> 1 was executed in slot 1 index 0 at 4, before it was requested",
+                        "real time: #2 client 2 [5, 6] 1 -> 2 returned before it was executed in slot 1 index 1 at 7");
     }
 
     @Test
@@ -212,6 +213,6 @@ class WitnessCheckerTest {
         log.executed(1, 1, 0);
         log.executed(2, 1, 1);
         assertThatThrownBy(() -> new WitnessChecker<>(COUNTER).check(counter.history(), log))
-                .hasMessageContaining("should have been answered 2");
+                .hasMessageContaining("should have returned 2");
     }
 }

@@ -172,7 +172,7 @@ class ClusterTestTest {
     void a_test_that_does_not_run_its_cluster_fails() {
         assertThat(failures(run(SampleTests.class, "empty", Map.of())))
                 .singleElement()
-                .satisfies(failure -> assertThat(failure).hasMessageContaining("the test has shown nothing"));
+                .satisfies(failure -> assertThat(failure).hasMessageContaining("the test ran no simulation"));
     }
 
     @Test
@@ -198,7 +198,7 @@ class ClusterTestTest {
                 .isInstanceOf(Violation.class);
 
         List<String> lines = printed.toString(StandardCharsets.UTF_8).lines().toList();
-        assertThat(lines.get(0)).startsWith("seed=1 drew ");
+        assertThat(lines.get(0)).startsWith("seed=1 selected ");
         assertThat(lines).hasSizeGreaterThan(20);
     }
 

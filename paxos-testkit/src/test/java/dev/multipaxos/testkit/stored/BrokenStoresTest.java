@@ -19,7 +19,7 @@ class BrokenStoresTest {
     private static final int SEEDS = 50;
     private static final long EVENTS = 3_000;
     private static final String SUBJECT =
-            "store: (node \\d( in its life \\d+)?( \\(.*?\\))?|a copy that belongs to no node): ";
+            "store: (node \\d( in incarnation \\d+)?( \\(.*?\\))?|a standalone copy of the state machine): ";
 
     private static String caught(Function<Place, Tally> machines) {
         for (long seed = 1; seed <= SEEDS; seed++) {
@@ -46,7 +46,7 @@ class BrokenStoresTest {
 
     @Test
     void a_store_that_drops_the_entries_of_the_library_is_caught() {
-        assertThat(caught(Forgetful::new)).matches(SUBJECT + "`open` returned \\d+, and .* missing.*");
+        assertThat(caught(Forgetful::new)).matches(SUBJECT + "`open` returned \\d+, at which .* missing.*");
     }
 
     /** Commits each command in a transaction of its own, separately from the slot number. */
@@ -65,7 +65,8 @@ class BrokenStoresTest {
 
     @Test
     void a_store_that_commits_part_of_a_slot_is_caught() {
-        assertThat(caught(Hasty::new)).matches("store: a copy of node .* started again .* belong into one transaction");
+        assertThat(caught(Hasty::new))
+                .matches("store: a copy of node .* after a restart .* must be stored in one transaction");
     }
 
     /** Reports executed slots as durable before they are committed. */
@@ -84,7 +85,7 @@ class BrokenStoresTest {
     void a_store_that_reports_an_uncommitted_slot_as_durable_is_caught() {
         assertThat(caught(Optimistic::new))
                 .matches(SUBJECT
-                        + "`open` returned (\\d+|LOST), but `durableSlot` had said that slot \\d+ cannot be lost .*");
+                        + "`open` returned (\\d+|LOST), but `durableSlot` had reported slot \\d+ as durable: .*");
     }
 
     /** Merges an installed snapshot into its old counts instead of replacing them. */
@@ -110,7 +111,8 @@ class BrokenStoresTest {
     @Test
     void a_snapshot_that_is_installed_into_the_old_data_is_caught() {
         assertThat(caught(Cumulative::new))
-                .matches("snapshot: .*; one that held an earlier slot, and was set to it by `install`, has another .*");
+                .matches("snapshot: .*; a state machine that held an earlier slot"
+                        + " and then installed the snapshot has another .*");
     }
 
     /** Keeps the library's old entries in addition to those of an installed snapshot. */
@@ -132,7 +134,8 @@ class BrokenStoresTest {
 
     @Test
     void old_entries_that_outlive_an_installed_snapshot_are_found_when_the_store_is_opened() {
-        assertThat(caught(Hoarding::new)).matches(SUBJECT + "`open` returned \\d+, and .* that had been removed.*");
+        assertThat(caught(Hoarding::new))
+                .matches(SUBJECT + "`open` returned \\d+, at which .* that had been removed.*");
     }
 
     /** Commits the deletion of the old state before it installs the new state. */
@@ -152,7 +155,7 @@ class BrokenStoresTest {
 
     @Test
     void an_install_that_a_power_loss_leaves_half_done_is_caught() {
-        assertThat(caught(Careless::new)).matches(SUBJECT + "`open` returned \\d+, and .* missing.*");
+        assertThat(caught(Careless::new)).matches(SUBJECT + "`open` returned \\d+, at which .* missing.*");
     }
 
     /** Does not commit an installed snapshot until the next transaction. */
@@ -176,6 +179,6 @@ class BrokenStoresTest {
 
     @Test
     void a_snapshot_that_is_not_durable_when_install_returns_is_caught() {
-        assertThat(caught(Lazy::new)).contains("it must be durable by then");
+        assertThat(caught(Lazy::new)).contains("the snapshot must be durable when `install` returns");
     }
 }

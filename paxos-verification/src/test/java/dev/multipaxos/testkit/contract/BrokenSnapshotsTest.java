@@ -216,7 +216,7 @@ class BrokenSnapshotsTest {
     @Test
     void a_store_that_does_not_retry_an_unreadable_snapshot_is_caught() {
         assertThat(Contract.failuresOf(TreatsUnreadableAsMissing.class))
-                .containsKey("one_that_cannot_be_read_for_a_while_stays_and_is_the_latest_again_when_it_can");
+                .containsKey("a_temporarily_unreadable_snapshot_is_kept_and_becomes_the_latest_again");
     }
 
     @Test
@@ -227,24 +227,23 @@ class BrokenSnapshotsTest {
     @Test
     void a_store_that_retains_the_callers_arrays_is_caught() {
         assertThat(Contract.failuresOf(KeepsTheCallersArrays.class))
-                .containsKey("a_snapshot_of_any_size_comes_back_as_it_was_written_also_in_the_next_life");
+                .containsKey("a_snapshot_of_any_size_is_read_back_unchanged_before_and_after_a_restart");
     }
 
     @Test
     void a_store_that_commits_an_abandoned_snapshot_is_caught() {
         assertThat(Contract.failuresOf(CommitsAbandonedSnapshots.class))
-                .containsKeys(
-                        "there_is_none_before_the_first_is_committed", "one_that_is_given_up_leaves_the_older_one");
+                .containsKeys("a_snapshot_is_not_visible_before_commit", "an_abandoned_write_keeps_the_older_snapshot");
     }
 
     @Test
     void a_store_that_reads_fewer_bytes_than_requested_is_caught() {
-        assertThat(Contract.failuresOf(ReadsOnePieceOnly.class)).containsKey("it_is_read_from_any_place");
+        assertThat(Contract.failuresOf(ReadsOnePieceOnly.class)).containsKey("a_snapshot_can_be_read_from_any_offset");
     }
 
     @Test
     void a_store_that_mixes_up_groups_is_caught() {
         assertThat(Contract.failuresOf(NamesTheHighestGroup.class))
-                .containsKey("the_newest_of_each_group_is_the_latest");
+                .containsKey("latest_returns_the_newest_snapshot_of_each_group");
     }
 }

@@ -271,15 +271,15 @@ class BrokenStoragesTest {
     @Test
     void a_storage_that_forgets_the_last_record_when_it_syncs_is_caught() {
         assertThat(Contract.failuresOf(ForgetsTheTail.class))
-                .containsKey("what_was_synced_survives_a_crash_and_the_rest_is_lost_from_the_end_only")
+                .containsKey("a_crash_keeps_synced_records_and_loses_only_a_suffix")
                 .containsEntry(
-                        "what_was_synced_is_there_after_a_close_and_the_rest_is_lost_from_the_end_only",
-                        "sync: makes everything appended so far durable; lost were 1");
+                        "close_keeps_synced_records_and_loses_only_a_suffix",
+                        "sync: makes all appended records durable; records lost: 1");
     }
 
     @Test
     void a_storage_that_drops_the_head_or_ignores_the_bounds_of_the_body_is_caught() {
-        String test = "heads_and_bodies_of_any_size_come_back_one_after_the_other";
+        String test = "replay_concatenates_heads_and_bodies_of_any_size";
         assertThat(Contract.failuresOf(LosesTheHead.class)).containsKey(test);
         assertThat(Contract.failuresOf(TakesTheWholeArray.class)).containsKey(test);
     }
@@ -287,19 +287,18 @@ class BrokenStoragesTest {
     @Test
     void a_storage_that_writes_into_the_callers_array_is_caught() {
         assertThat(Contract.failuresOf(WritesIntoTheCallersArray.class))
-                .containsKey("what_is_handed_over_is_only_read");
+                .containsKey("the_storage_does_not_modify_the_callers_buffers");
     }
 
     @Test
     void a_storage_that_keeps_working_after_a_failure_is_caught() {
         assertThat(Contract.failuresOf(TriesAgainAfterAFailure.class))
-                .containsOnlyKeys("after_a_failure_every_call_throws_the_same_and_nothing_more_becomes_durable");
+                .containsOnlyKeys("after_a_failure_every_write_throws_the_same_error_and_no_record_becomes_durable");
     }
 
     @Test
     void a_storage_that_reports_more_slots_than_it_has_read_is_caught() {
-        assertThat(Contract.failuresOf(ReportsMoreThanItRead.class))
-                .containsKey("a_read_says_so_when_it_finds_nothing");
+        assertThat(Contract.failuresOf(ReportsMoreThanItRead.class)).containsKey("read_reports_an_empty_result");
     }
 
     @Test
@@ -311,6 +310,6 @@ class BrokenStoragesTest {
     @Test
     void a_storage_that_opens_for_another_node_is_caught() {
         assertThat(Contract.failuresOf(OpensForAnyNode.class))
-                .containsOnlyKeys("another_node_or_another_foundation_is_refused_and_changes_nothing");
+                .containsOnlyKeys("open_rejects_another_node_or_founding_record_without_side_effects");
     }
 }

@@ -318,7 +318,7 @@ class BrokenTransportsTest {
         leaked = new CountDownLatch(1);
     }
 
-    private static final String ORDER = "frames_keep_their_order_and_go_to_the_node_that_they_are_for";
+    private static final String ORDER = "frames_arrive_in_order_at_their_target_node";
 
     @Test
     void the_unmodified_transport_passes_the_contract() {
@@ -328,7 +328,7 @@ class BrokenTransportsTest {
     @Test
     void a_transport_that_swaps_the_receivers_is_caught() {
         assertThat(Contract.failureOf(SwapsTheReceivers.class, ORDER))
-                .startsWith("send: a frame for a node is handed to that node");
+                .startsWith("send: a frame is delivered to its target");
     }
 
     @Test
@@ -352,42 +352,43 @@ class BrokenTransportsTest {
     @Test
     void a_transport_that_admits_a_refused_peer_is_caught() {
         assertThat(Contract.failureOf(
-                        IgnoresRefusals.class, "who_is_refused_by_the_one_it_dials_is_not_heard_until_it_is_admitted"))
-                .containsAnyOf("send: false to a node that refuses us", "connect: dials again when it is refused");
+                        IgnoresRefusals.class, "frames_from_a_rejected_node_are_not_delivered_until_it_is_admitted"))
+                .containsAnyOf(
+                        "send: returns false if the peer rejects this node", "connect: reconnects after a rejection");
     }
 
     @Test
     void a_transport_that_sends_a_handshake_instead_of_the_refusal_is_caught() {
         assertThat(Contract.failureOf(
                         SendsHandshakeOnRefusal.class,
-                        "what_comes_with_a_refusal_is_judged_in_place_of_a_greeting_by_the_one_that_dialled"))
-                .startsWith("Verdict.answer: the other side's onHello judges it");
+                        "the_connecting_side_receives_a_rejection_response_instead_of_a_handshake"))
+                .startsWith("Verdict.answer: is passed to the connecting side's onHello");
     }
 
     @Test
     void a_transport_that_reuses_the_buffer_of_a_frame_is_caught() {
-        assertThat(Contract.failureOf(ReusesItsBuffer.class, "frames_of_every_size_arrive_whole_and_unchanged"))
-                .startsWith("a frame arrives whole and unchanged or not at all; and what was received may be kept");
+        assertThat(Contract.failureOf(ReusesItsBuffer.class, "frames_of_every_size_arrive_intact"))
+                .startsWith("a frame arrives intact or not at all, and the receiver may retain it");
     }
 
     @Test
     void a_transport_that_blocks_when_a_queue_is_full_is_caught() {
         assertThat(Contract.failureOf(
                         BlocksWhenTheQueueIsFull.class,
-                        "a_node_that_takes_nothing_blocks_nobody_and_only_so_much_waits_for_it"))
+                        "the_queue_for_a_stalled_node_is_bounded_and_does_not_block_other_nodes"))
                 .isEqualTo("send, sendToClient and flush never block");
     }
 
     @Test
     void a_transport_that_ignores_a_disconnect_is_caught() {
-        assertThat(Contract.failureOf(IgnoresDisconnect.class, "after_another_connect_everything_begins_anew"))
-                .startsWith("connect: after a disconnect it begins anew");
+        assertThat(Contract.failureOf(IgnoresDisconnect.class, "connect_after_disconnect_starts_a_new_connection"))
+                .startsWith("connect: starts a new connection after a disconnect");
     }
 
     @Test
     void a_transport_that_completes_a_request_twice_is_caught() {
-        assertThat(Contract.failureOf(AnswersTwice.class, "somebody_unknown_is_asked_and_answers"))
-                .contains("ask: exactly one of the methods of an answer is called");
+        assertThat(Contract.failureOf(AnswersTwice.class, "a_request_to_an_unknown_node_receives_a_response"))
+                .contains("ask: exactly one method of the Answer is called");
     }
 
     @Test
@@ -406,13 +407,14 @@ class BrokenTransportsTest {
                     }
                 });
         assertThat(outcomes)
-                .containsExactly("local:2 was not asked: " + PassingTransport.class.getName()
-                        + " cannot ask somebody whose node is not known; it would have to override Transport.ask");
+                .containsExactly("cannot send a request to local:2: " + PassingTransport.class.getName()
+                        + " does not support requests to an address with an unknown node id;"
+                        + " it must override Transport.ask");
     }
 
     @Test
     void a_transport_whose_bulk_frames_share_the_queue_of_other_frames_is_caught() {
-        assertThat(Contract.failureOf(SendsBulkWithTheRest.class, "a_full_queue_of_bulk_leaves_room_for_other_frames"))
+        assertThat(Contract.failureOf(SendsBulkWithTheRest.class, "a_full_bulk_queue_does_not_block_other_frames"))
                 .startsWith("send: does not wait for bulk");
     }
 }

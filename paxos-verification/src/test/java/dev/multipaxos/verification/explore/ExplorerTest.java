@@ -130,8 +130,9 @@ class ExplorerTest {
                 "--proposers | 4 | explore: there must be 1 to 3 proposers, not 4",
                 "--ballots | many | explore: Invalid value for option '--ballots': 'many' is not an int",
                 "--acceptors | 8 | explore: there must be 1 to 7 acceptors, not 8",
-                "--change-to | 4 | explore: members must be acceptors, 1 to 3, but [4] are asked for",
-                "--change-to | 1 | explore: there must be more slots than alpha where members change, or they never decide; there are 2, and alpha is 2"
+                "--change-to | 4 | explore: members must be acceptor ids from 1 to 3, not [4]",
+                "--change-to | 1 | explore: a membership change needs more slots than alpha, or it never"
+                        + " takes effect; slots: 2, alpha: 2"
             })
     void the_command_rejects_invalid_numbers_with_a_one_line_message(String option, String value, String line) {
         StringWriter err = new StringWriter();

@@ -30,8 +30,7 @@ class DemoIT {
         assertThat(output.toString())
                 .containsPattern("Watch them in a browser: http://127.0.0.1:[0-9]+/")
                 .contains("Started server 4 with an empty directory, to replace server")
-                .containsPattern(
-                        "replaced +server [123] by 4 in .* waiting .*, catching up .*, proposed .*, governing ")
+                .containsPattern("replaced +server [123] by 4 in .* waiting .*, catching up .*, proposed .*, settling ")
                 .containsPattern("server 4 +revision")
                 .contains("every acknowledged write is on all three, none twice");
         assertThat(Files.exists(Path.of(dataOf(output.toString()))))

@@ -23,7 +23,7 @@ class ReplacementTest {
         replacement.recordStage(Stage.SETTLED, at(20));
         assertThat(replacement)
                 .hasToString("server 1 by 4 in 10.0 s:"
-                        + " waiting 2.0 s, catching up 3.0 s, proposed 4.0 s, governing 1.0 s");
+                        + " waiting 2.0 s, catching up 3.0 s, proposed 4.0 s, settling 1.0 s");
     }
 
     @Test
@@ -34,6 +34,6 @@ class ReplacementTest {
         replacement.recordStage(Stage.SETTLED, at(18));
         assertThat(replacement)
                 .hasToString("server 1 by 4 in 8.0 s:"
-                        + " waiting 5.0 s, catching up 1.0 s, proposed 2.0 s, governing 0.0 s");
+                        + " waiting 5.0 s, catching up 1.0 s, proposed 2.0 s, settling 0.0 s");
     }
 }
