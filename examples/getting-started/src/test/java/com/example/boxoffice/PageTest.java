@@ -64,6 +64,6 @@ class PageTest {
                 .replaceAll("\\d+", "#")
                 .replaceAll("BOOK|CANCEL", "ACTION")
                 .replaceAll("ann|bob", "guest")
-                .replace(" in its life #", "");
+                .replace(" in incarnation #", "");
     }
 }

@@ -37,19 +37,21 @@ class BrokenLedgersTest {
     private static final int SEEDS = 50;
     private static final long EVENTS = 3_000;
 
-    private static final String NODE = "node \\d( in its life \\d+)?( \\(restored from its snapshot of slot \\d+\\))?";
+    private static final String NODE =
+            "node \\d( in incarnation \\d+)?( \\(restored from its snapshot of slot \\d+\\))?";
     private static final String ORDER = "Order\\[kind=[A-Z]+, from=\\d, to=\\d, amount=\\d+\\]";
     private static final String RECEIPT = "Receipt\\[number=-?\\d+, balance=-?\\d+\\]";
 
-    private static final String ANSWERS_DIFFER = "determinism: slot \\d+, " + ORDER + ": " + NODE + " answered "
-            + RECEIPT + ", " + NODE + " answered " + RECEIPT + "(; perhaps `snapshot` leaves something out, .*)?";
+    private static final String ANSWERS_DIFFER = "determinism: slot \\d+, " + ORDER + ": " + NODE + " returned "
+            + RECEIPT + ", " + NODE + " returned " + RECEIPT + "(; perhaps `snapshot` omits some state, .*)?";
     private static final String RESTORED_DIFFER = "determinism: slot \\d+, " + ORDER
-            + ": two state machines, restored from one snapshot of " + NODE + ", after slot \\d+, answered " + RECEIPT
+            + ": two state machines, restored from the same snapshot of " + NODE + ", after slot \\d+, returned "
+            + RECEIPT
             + " and " + RECEIPT;
     private static final String NOT_DETERMINISTIC = ANSWERS_DIFFER + "|" + RESTORED_DIFFER;
     private static final String STATES_DIFFER = "determinism: after slot \\d+ the snapshots of " + NODE + " and " + NODE
-            + " differ, though the answers were equal: \\d+ bytes and \\d+, equal up to byte \\d+; executed since slot \\d+,"
-            + " when the latter was as it should be: \\[" + ORDER + ".*\\]";
+            + " differ, although the results were equal: \\d+ and \\d+ bytes, equal up to byte \\d+;"
+            + " commands executed since the last match at slot \\d+: \\[" + ORDER + ".*\\]";
 
     /** The ledger's workload with a different state machine. */
     private static class Broken extends LedgerWorkload {
@@ -126,8 +128,8 @@ class BrokenLedgersTest {
             }
         }
         assertThat(caught(() -> new Broken(Counting::new)))
-                .matches("digest: after slot \\d+ that of " + NODE + ", \\d+, and that of " + NODE + ", \\d+, differ.*|"
-                        + "digest: of " + NODE + ", after slot \\d+ it was .*");
+                .matches("digest: after slot \\d+ the digests of " + NODE + ", \\d+, and " + NODE + ", \\d+, differ.*|"
+                        + "digest: at " + NODE + ", after slot \\d+ it was .*");
     }
 
     @Test
@@ -213,8 +215,9 @@ class BrokenLedgersTest {
     @Test
     void a_field_that_is_not_in_the_snapshot_is_caught() {
         assertThat(caught(() -> new Broken(ForgetfulLedger::new)))
-                .matches("snapshot: of " + NODE + ", after slot \\d+; then in slot \\d+, " + ORDER + ", it answered "
-                        + RECEIPT + "; a fresh state machine, restored from it, answers " + RECEIPT);
+                .matches("snapshot: captured at " + NODE + ", after slot \\d+; then in slot \\d+, " + ORDER
+                        + ", the original returned " + RECEIPT
+                        + "; a fresh state machine, restored from the snapshot, returns " + RECEIPT);
     }
 
     @Test
@@ -227,9 +230,9 @@ class BrokenLedgersTest {
             }
         }
         assertThat(caught(() -> new Broken(Renumbers::new)))
-                .matches("snapshot: of " + NODE
-                        + ", after slot \\d+; a fresh state machine, restored from it, has another"
-                        + " one: \\d+ bytes and \\d+, equal up to byte \\d+");
+                .matches("snapshot: captured at " + NODE
+                        + ", after slot \\d+; a fresh state machine, restored from the snapshot, produces a"
+                        + " different snapshot: \\d+ and \\d+ bytes, equal up to byte \\d+");
     }
 
     /** Writes the live state instead of the state at the time of the capture. */
@@ -243,12 +246,14 @@ class BrokenLedgersTest {
     @Test
     void a_snapshot_that_shares_mutable_state_is_caught() {
         assertThat(caught(() -> new Broken(Lazy::new)))
-                .matches("snapshot: of " + NODE + ", after slot \\d+; written \\d+ commands after it was captured it is"
-                        + " another one than written at once: \\d+ bytes and \\d+, equal up to byte \\d+");
+                .matches("snapshot: captured at " + NODE
+                        + ", after slot \\d+; written \\d+ commands after the capture, it"
+                        + " differs from the snapshot written immediately: \\d+ and \\d+ bytes, equal up to byte \\d+");
         assertThat(caught(() -> new Opaque(Lazy::new)))
-                .matches("snapshot: of " + NODE + ", after slot \\d+; then in slot \\d+, " + ORDER + ", it answered "
-                        + RECEIPT + "; a fresh one, restored from it when it was written \\d+ commands after it was"
-                        + " captured, answers " + RECEIPT);
+                .matches("snapshot: captured at " + NODE + ", after slot \\d+; then in slot \\d+, " + ORDER
+                        + ", the original returned "
+                        + RECEIPT + "; a fresh state machine, restored from the snapshot as written \\d+ commands"
+                        + " after the capture, returns " + RECEIPT);
     }
 
     /** Merges the snapshot into the existing state instead of replacing it. */
@@ -266,11 +271,11 @@ class BrokenLedgersTest {
     @Test
     void a_restore_that_does_not_replace_the_whole_state_is_caught() {
         assertThat(caught(() -> new Broken(Adds::new)))
-                .matches("snapshot: of " + NODE
-                        + ", after slot \\d+; the same state machine, restored from it after it had"
-                        + " gone on, has another one: \\d+ bytes and \\d+, equal up to byte \\d+");
+                .matches("snapshot: captured at " + NODE
+                        + ", after slot \\d+; the same state machine, restored from the snapshot after it had"
+                        + " advanced, produces a different snapshot: \\d+ and \\d+ bytes, equal up to byte \\d+");
         assertThat(caught(() -> new Opaque(Adds::new)))
-                .contains("the same state machine, restored from it after it had gone on, answers");
+                .contains("the same state machine, restored from the snapshot after it had advanced, returns");
     }
 
     @Test
@@ -314,7 +319,7 @@ class BrokenLedgersTest {
         }
         assertThat(caught(() -> new Broken(Counts::new)))
                 .matches("query must not change anything: " + ORDER + " at " + NODE
-                        + ", after slot \\d+, changed the snapshot: \\d+ bytes and \\d+, equal up to byte \\d+");
+                        + ", after slot \\d+, changed the snapshot: \\d+ and \\d+ bytes, equal up to byte \\d+");
         assertThat(caught(() -> new Opaque(Counts::new))).matches("(determinism|snapshot|linearizability): .*");
     }
 
@@ -347,7 +352,7 @@ class BrokenLedgersTest {
         }
         assertThat(caught(() -> new Broken(OverdrawsByOne::new)))
                 .matches("linearizability: answers: #\\d+ client \\d+ \\[\\d+, \\d+\\] " + ORDER + " -> " + RECEIPT
-                        + " (in|behind) slot \\d+.* should have been answered " + RECEIPT);
+                        + " (in|after) slot \\d+.* should have returned " + RECEIPT);
     }
 
     @Test
@@ -376,8 +381,8 @@ class BrokenLedgersTest {
             }
         }
         assertThat(caught(Shorter::new))
-                .matches("codec: " + ORDER + " is encoded to 17 bytes \\[.*], that is decoded to " + ORDER
-                        + ", and that is encoded to 17 bytes \\[.*]");
+                .matches("codec: " + ORDER + " is encoded to 17 bytes \\[.*], which is decoded to " + ORDER
+                        + ", which is encoded to 17 bytes \\[.*]");
     }
 
     @Test
@@ -389,7 +394,7 @@ class BrokenLedgersTest {
             }
         }
         assertThat(caught(Truncates::new))
-                .matches("codec: " + RECEIPT + " is encoded to 12 bytes \\[.*], but decoding that threw"
+                .matches("codec: " + RECEIPT + " is encoded to 12 bytes \\[.*], but decoding these bytes threw"
                         + " java.nio.BufferUnderflowException");
     }
 
@@ -402,8 +407,7 @@ class BrokenLedgersTest {
             }
         }
         assertThat(caught(Larger::new))
-                .matches("codec: " + ORDER
-                        + " is encoded to 17 bytes; commandBytesMax\\(\\) says that no command has more than 16");
+                .matches("codec: " + ORDER + " is encoded to 17 bytes, but commandBytesMax\\(\\) is 16");
     }
 
     @Test

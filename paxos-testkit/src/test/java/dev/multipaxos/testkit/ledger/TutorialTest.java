@@ -41,7 +41,7 @@ class TutorialTest {
     private static String kind(String message) {
         return message.replaceAll("\\d+", "#")
                 .replaceAll("DEPOSIT|TRANSFER", "KIND")
-                .replace(" in its life #", "");
+                .replace(" in incarnation #", "");
     }
 
     private static String failure(long seed) {
