@@ -89,7 +89,7 @@ class DiagramTest {
             steps[2 * i + 1] = new Step.Arrived(2L * i + 1, i, i, 1, 2, beat, false);
         }
 
-        assertThat(draw(steps)).containsOnlyOnce("<title>Heartbeat").contains("⋯ 19 messages that say nothing new");
+        assertThat(draw(steps)).containsOnlyOnce("<title>Heartbeat").contains("⋯ 19 repeated messages");
     }
 
     @Test

@@ -63,15 +63,15 @@ class SimulationConfigTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "nodes                | 'nodes' has no '='; possible are nodes=3",
+                "nodes                | 'nodes' has no '='; valid settings are nodes=3",
                 "nodes=0..3           | nodes=0..3: must be a number or a range within 1..9",
                 "nodes=5..3           | nodes=5..3: must be",
-                "nodes=many           | nodes: 'many' is no number",
-                "size=3               | unknown 'size'; possible are nodes=3",
-                "nodes=3,nodes=4      | 'nodes=4' is said twice",
-                "faults=RAIN+LOSS     | no fault is named 'RAIN'; there are LOSS DUPLICATION",
-                "skip=1..2..3         | skip: '2..3' is no number",
-                "commands=-1          | commands: '-1' is no number"
+                "nodes=many           | nodes: 'many' is not a number",
+                "size=3               | unknown setting 'size'; valid settings are nodes=3",
+                "nodes=3,nodes=4      | 'nodes=4' is given twice",
+                "faults=RAIN+LOSS     | no fault is named 'RAIN'; the faults are LOSS DUPLICATION",
+                "skip=1..2..3         | skip: '2..3' is not a number",
+                "commands=-1          | commands: '-1' is not a number"
             })
     void an_invalid_configuration_is_rejected_with_the_valid_options(String text, String expectedMessage) {
         assertThatIllegalArgumentException()

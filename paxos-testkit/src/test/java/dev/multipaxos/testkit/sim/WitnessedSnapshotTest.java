@@ -102,7 +102,7 @@ class WitnessedSnapshotTest {
         }
         assertThatThrownBy(() -> start().snapshots().latest(GROUP))
                 .isInstanceOf(AssertionError.class)
-                .hasMessage("snapshots: a start of node 1 finds none, its disk has one of slot 5");
+                .hasMessage("snapshots: a start of node 1 finds none; snapshot on disk: slot 5");
     }
 
     // ---- one node ----

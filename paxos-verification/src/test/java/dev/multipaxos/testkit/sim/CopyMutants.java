@@ -7,7 +7,7 @@ import java.util.List;
 /** Bugs in divergence detection: how members compare their replicas, and which member stops when they differ. */
 final class CopyMutants {
     private static final String WHOLE_MEMBERS = "testkit.sim.DifferingCopiesTest.";
-    private static final String ONE_MEMBER = "runtime.copies.CopiesTest.";
+    private static final String ONE_MEMBER = "runtime.divergence.DivergenceDetectorTest.";
 
     private CopyMutants() {}
 
@@ -18,40 +18,41 @@ final class CopyMutants {
                                 "SKIPPED_ANSWERS_COMPARED",
                                 "a member reports a digest of an interval's results although it skipped"
                                         + " some of them by installing a snapshot",
-                                "intervals.skipped();",
+                                "digestAccumulator.skipped();",
                                 "")
                         .foundBy(
-                                "runtime.ComparedExecutionTest.a_member_that_was_set_to_a_snapshot_is_compared_from_the_next_interval_on"),
+                                "runtime.ComparedExecutionTest.a_member_that_restored_a_snapshot_reports_digests_from_the_next_interval"),
                 runtime(
-                                "CopiesHost",
+                                "group/DivergenceContext",
                                 "DIFFERENT_STATE_FORGOTTEN",
                                 "a member stops because its state has diverged, but does not record this"
                                         + " for its next start",
                                 "storage.refuse(why);",
                                 "throw why;")
-                        .foundBy(WHOLE_MEMBERS + "a_restart_does_not_bring_a_state_back_that_was_found_to_be_another"),
+                        .foundBy(WHOLE_MEMBERS + "a_member_whose_state_has_diverged_refuses_to_restart"),
                 runtime(
-                                "copies/Copies",
+                                "divergence/DivergenceDetector",
                                 "HALF_IS_A_MAJORITY",
                                 "a member stops when only half of the replicas differ from its own",
                                 ".count() > holders.size()",
                                 ".count() >= holders.size()")
-                        .foundBy(ONE_MEMBER + "two_and_two_that_differ_name_each_other_and_nobody_stops"),
+                        .foundBy(ONE_MEMBER + "an_even_split_is_reported_and_stops_no_member"),
                 runtime(
-                                "copies/Copies",
+                                "divergence/DivergenceDetector",
                                 "PROGRAMS_MIXED",
                                 "members that run different builds are compared",
                                 "value != null && digest.program() == program.id()",
                                 "value != null")
-                        .foundBy(ONE_MEMBER + "members_that_run_another_program_stop_nobody_and_are_not_named"),
+                        .foundBy(ONE_MEMBER + "digests_from_a_different_build_cause_no_stop_and_no_report"),
                 runtime(
-                                "copies/Copies",
+                                "divergence/DivergenceDetector",
                                 "STRANGE_FROM_THE_START",
                                 "a member stops although its results have never matched those of the other"
                                         + " members",
                                 "program.isKnown() && agreed.contains(part)",
                                 "program.isKnown()")
-                        .foundBy(ONE_MEMBER
-                                + "a_member_goes_on_that_has_never_agreed_in_this_life_or_does_not_know_its_classes"));
+                        .foundBy(
+                                ONE_MEMBER
+                                        + "a_diverged_member_keeps_running_if_it_never_agreed_since_startup_or_its_build_is_unknown"));
     }
 }

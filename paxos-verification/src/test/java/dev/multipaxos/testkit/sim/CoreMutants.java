@@ -61,8 +61,8 @@ final class CoreMutants {
                         "Acceptor",
                         "VOTE_ABOVE_THE_RING",
                         "an acceptor votes for a slot beyond the end of its ring",
-                        "return; // never grow the log",
-                        "vote(ballot, SlotRanges.of(slot, slot), effects); return; //"),
+                        "return; // Never grow the log to a slot number from the network. The watermark triggers catch-up.",
+                        "vote(ballot, SlotRanges.of(slot, slot), effects); return; // to a slot number from the network; the watermark triggers catch-up"),
                 core(
                         "Acceptor",
                         "RING_OFF_BY_ONE",
@@ -123,13 +123,13 @@ final class CoreMutants {
     static List<Mutant> proposing() {
         return List.of(
                 core(
-                        "Electorate",
+                        "VoterSet",
                         "PHASE_1_QUORUM_ONE_SHORT",
                         "a candidate is elected with one promise less than a quorum",
                         "Long.bitCount(votes & seats) >= quorums.phase1()",
                         "Long.bitCount(votes & seats) >= Math.max(1, quorums.phase1() - 1)"),
                 core(
-                        "Electorate",
+                        "VoterSet",
                         "PHASE_2_QUORUM_ONE_SHORT",
                         "a value is chosen with one vote less than a quorum",
                         "Long.bitCount(votes & seats) >= quorums.phase2()",
@@ -174,7 +174,7 @@ final class CoreMutants {
                         "Recovery",
                         "INCOMPLETE_PROMISE_COUNTS",
                         "a promise counts towards the quorum as soon as its first chunk arrives",
-                        "if (told[seat].containsAll(firstOpen(seat), Long.MAX_VALUE)) {",
+                        "if (reportedSlots[seat].containsAll(firstOpen(seat), Long.MAX_VALUE)) {",
                         "if (!covered[seat].isEmpty()) {"),
                 core(
                         "Recovery",
@@ -196,7 +196,7 @@ final class CoreMutants {
                                 "} else if (mayPropose(slot)) {",
                                 "} else if (entry != null && mayPropose(slot)) {")
                         .foundBy(
-                                "core.ReplicaRegressionTest.a_leader_that_learns_a_choice_beyond_a_hole_fills_the_hole"),
+                                "core.ReplicaRegressionTest.a_leader_that_learns_a_chosen_slot_after_a_hole_fills_the_hole"),
                 core(
                         "Proposer",
                         "PROPOSED_AGAIN_FROM_A_LATE_PROMISE",
@@ -341,8 +341,7 @@ final class CoreMutants {
                                 "a leader counts votes for its earlier ballot",
                                 "if (!proposer.isIdle() && message.ballot().equals(proposer.ballot())) {",
                                 "if (!proposer.isIdle()) {")
-                        .foundBy(
-                                "core.ReplicaTest.a_vote_that_answers_an_earlier_ballot_of_the_same_leader_does_not_count"),
+                        .foundBy("core.ReplicaTest.a_vote_for_an_earlier_ballot_of_the_same_leader_does_not_count"),
                 core(
                                 "Recovery",
                                 "LATE_PROMISES_NOT_MERGED",
@@ -352,13 +351,13 @@ final class CoreMutants {
                                 "for (Entry entry : message.entries()) {\n"
                                         + "            if (2 * Long.bitCount(complete) > covered.length) {\n                break;\n            }")
                         .foundBy(
-                                "core.UnknownSlotsTest.who_lost_a_slot_counts_there_only_beside_a_high_enough_vote_or_a_choice"),
+                                "core.UnknownSlotsTest.a_promise_counts_for_a_lost_slot_only_with_a_high_enough_vote_or_a_chosen_value"),
                 core(
                         "Replica",
                         "NO_STEP_DOWN",
                         "a leader does not step down when it learns that a value other than its proposal"
                                 + " was chosen",
-                        "campaign.stepDown(effects); // before anything else is said at that ballot",
+                        "campaign.stepDown(effects); // Step down before any further message is sent at that ballot.",
                         ""),
                 core(
                         "ReadBarrier",
@@ -373,6 +372,6 @@ final class CoreMutants {
                                 "slot <= log.base() || isOtherwiseChosen(slot, message.value())",
                                 "slot <= log.base()")
                         .foundBy(
-                                "core.ReplicaRegressionTest.an_old_leaders_proposal_for_a_learned_slot_gets_no_vote_and_stops_nobody"));
+                                "core.ReplicaRegressionTest.an_old_leaders_proposal_for_a_learned_slot_gets_no_vote_and_does_not_stop_the_node"));
     }
 }

@@ -21,7 +21,7 @@ final class DamageMutants {
                                 "return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));",
                                 "return true;")
                         .foundBy(
-                                "core.UnknownSlotsTest.what_may_have_been_chosen_is_neither_denied_nor_read_past_and_comes_back_with_its_voter"),
+                                "core.UnknownSlotsTest.a_possibly_chosen_slot_blocks_proposals_and_reads_until_its_other_voter_returns"),
                 core(
                                 "Recovery",
                                 "UNKNOWN_BESIDE_ANY_VOTE",
@@ -30,36 +30,38 @@ final class DamageMutants {
                                 "return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));",
                                 "return entry != null;")
                         .foundBy(
-                                "core.UnknownSlotsTest.who_lost_a_slot_counts_there_only_beside_a_high_enough_vote_or_a_choice"),
+                                "core.UnknownSlotsTest.a_promise_counts_for_a_lost_slot_only_with_a_high_enough_vote_or_a_chosen_value"),
                 core(
                                 "Recovery",
                                 "READ_PAST_THE_UNKNOWN",
                                 "a leader treats the slots that an acceptor has lost as empty",
-                                "top = Math.max(top, lost.last()); // there may have been a vote",
+                                "top = Math.max(top, lost.last()); // The acceptor may have voted in these slots.",
                                 "")
                         .foundBy(
-                                "core.UnknownSlotsTest.what_may_have_been_chosen_is_neither_denied_nor_read_past_and_comes_back_with_its_voter"),
+                                "core.UnknownSlotsTest.a_possibly_chosen_slot_blocks_proposals_and_reads_until_its_other_voter_returns"),
                 core(
                                 "Acceptor",
                                 "UNKNOWN_NOT_SAID",
                                 "a promise omits the slots that the acceptor has lost",
                                 "for (Unknown lost : unknown.ranges()) {",
                                 "unknown = UnknownSlots.NONE;\n        for (Unknown lost : unknown.ranges()) {")
-                        .foundBy("core.UnknownSlotsTest.a_promise_names_what_is_lost_and_no_chunk_covers_it"),
+                        .foundBy(
+                                "core.UnknownSlotsTest.a_promise_reports_lost_slots_as_unknown_and_no_chunk_covers_them"),
                 core(
                                 "Replay",
                                 "OLDER_VOTE_INSTEAD_OF_THE_LOST",
                                 "replay treats the vote before a lost vote as the latest one",
                                 "touched.values().removeIf(entry -> !entry.chosen());",
                                 "")
-                        .foundBy("core.ReplayTest.an_older_vote_does_not_stand_in_for_the_one_that_is_lost"),
+                        .foundBy("core.ReplayTest.an_older_vote_does_not_replace_a_lost_vote"),
                 core(
                                 "Replay",
                                 "PROMISE_OF_DAMAGE_FORGOTTEN",
                                 "replay forgets a promise whose record was lost",
-                                "promised = promised.max(promisedBehind);",
+                                "promised = promised.max(promisedAfter);",
                                 "")
-                        .foundBy("core.ReplayTest.above_the_mark_a_slot_is_unknown_until_a_later_record_tells_it"));
+                        .foundBy(
+                                "core.ReplayTest.a_corrupt_slot_after_the_chosen_prefix_is_unknown_until_a_later_record_covers_it"));
     }
 
     /** Bugs in the handling of lost records for slots within the chosen prefix. */
@@ -72,7 +74,8 @@ final class DamageMutants {
                                         + " never fetched",
                                 "                && !learner.isRebuilding()\n",
                                 "")
-                        .foundBy("core.RebuildingTest.what_it_alone_knows_to_be_chosen_others_find_by_their_votes"),
+                        .foundBy(
+                                "core.RebuildingTest.slots_that_only_the_rebuilding_node_knows_as_chosen_are_recovered_from_the_peers_votes"),
                 core(
                                 "Compaction",
                                 "HOLDS_WHILE_REBUILDING",
@@ -81,14 +84,14 @@ final class DamageMutants {
                                 "return owedUpTo == 0 ? prefix : Math.min(prefix, owedFrom);",
                                 "return prefix;")
                         .foundBy(
-                                "core.RebuildingTest.it_says_that_it_holds_what_it_executed_again_only_when_a_snapshot_does"),
+                                "core.RebuildingTest.a_node_reports_rebuilt_slots_as_held_only_after_a_snapshot_covers_them"),
                 runtime(
                                 "journal/LogReader",
                                 "OLDER_VOTE_SERVED_AS_CHOSEN",
                                 "an older vote is served as chosen for a slot whose later records were lost",
                                 "lost.containsAll(slot, slot) ? null : values.get(slot)",
                                 "values.get(slot)")
-                        .foundBy("runtime.journal.LogReaderTest.damage_that_is_met_is_passed_over"),
+                        .foundBy("runtime.journal.LogReaderTest.slots_in_a_corrupt_range_are_not_served"),
                 runtime(
                                 "journal/LogReader",
                                 "VOTE_SERVED_BELOW_AN_INSTALL",
@@ -96,22 +99,22 @@ final class DamageMutants {
                                 "wanted.fromSlot() <= silentUpTo",
                                 "wanted.fromSlot() < 0")
                         .foundBy(
-                                "runtime.journal.LogReaderTest.what_is_behind_an_installed_snapshot_is_not_read_whatever_this_node_voted_for"));
+                                "runtime.journal.LogReaderTest.local_votes_for_slots_covered_by_an_installed_snapshot_are_not_served"));
     }
 
     /** Bugs in the handling of a nearly full disk. */
     static List<Mutant> room() {
         return List.of(
                 runtime(
-                                "Intake",
+                                "leadership/AdmissionControl",
                                 "VALUES_TAKEN_ON_A_FULL_DISK",
                                 "a node votes for values although its disk is nearly full",
                                 "return room.isShort()\n                || ",
                                 "return ")
                         .foundBy(
-                                "testkit.DiskFullTest.a_follower_whose_disk_is_full_takes_no_values_and_catches_up_when_there_is_room"),
+                                "testkit.DiskFullTest.a_follower_with_a_full_disk_accepts_no_values_and_catches_up_when_space_is_freed"),
                 runtime(
-                        "Intake",
+                        "leadership/AdmissionControl",
                         "LEADS_ON_A_FULL_DISK",
                         "a node leads although it cannot store new values",
                         "parts.driver().handle(new Input.MayLead(may));",
@@ -122,15 +125,16 @@ final class DamageMutants {
                                 "a request that has already been sent fails as if it had never been" + " submitted",
                                 "call.submissions() == 0 && session.take(",
                                 "session.take(")
-                        .foundBy("runtime.calls.PendingProposalsTest.what_is_refused_for_want_of_room_has_never_left"),
+                        .foundBy(
+                                "runtime.calls.PendingProposalsTest.a_full_disk_fails_only_the_calls_that_have_not_been_sent"),
                 runtime(
-                                "journal/DiskRoom",
+                                "journal/DiskSpaceMonitor",
                                 "NO_VALUES_EVER_AGAIN",
                                 "a node does not notice that its disk has free space again",
                                 "        space = found;\n",
                                 "        space = space.isFull() ? space : found;\n")
                         .foundBy(
-                                "runtime.journal.DiskRoomTest.every_change_of_what_the_room_means_is_noticed_once_and_back_again"));
+                                "runtime.journal.DiskSpaceMonitorTest.each_change_of_the_disk_space_level_is_detected_once_in_both_directions"));
     }
 
     /** Bugs in checking that a member still has the storage that its peers have recorded. */
@@ -143,7 +147,7 @@ final class DamageMutants {
                                 "} else if (!known.isDurable()) {",
                                 "} else if (!known.isDurable() && known.storageId() == 0) {")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.a_member_is_let_in_and_its_frames_count_once_its_storage_is_on_the_disk"),
+                                "runtime.peer.HandshakeTest.a_member_is_admitted_and_its_frames_are_accepted_once_its_storage_id_is_durable"),
                 runtime(
                                 "peer/Handshake",
                                 "ANOTHER_STORAGE_ADMITTED",
@@ -151,7 +155,7 @@ final class DamageMutants {
                                 "if (known.storageId() != member.storageId()) {",
                                 "if (member.storageId() == 0) {")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.a_member_that_lost_its_memory_is_refused_naming_both_storages"),
+                                "runtime.peer.HandshakeTest.a_member_with_a_replaced_storage_is_refused_with_both_storage_ids"),
                 runtime(
                                 "peer/KnownStorage",
                                 "OLD_COPY_ADMITTED",
@@ -159,23 +163,23 @@ final class DamageMutants {
                                 "if (at < least) {",
                                 "if (at < 0) {")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.a_life_that_begins_below_what_an_earlier_one_was_seen_at_is_an_old_copy"),
+                                "runtime.peer.HandshakeTest.a_restart_below_a_journal_position_seen_earlier_is_refused_as_a_stale_copy"),
                 runtime(
-                                "peer/FoundingWait",
+                                "peer/BootstrapBarrier",
                                 "FOUNDING_GATE_OPEN_AT_ONCE",
                                 "a new storage votes before the other initial members have recorded its id",
                                 "this.over = confirmed || needed == 0;",
                                 "this.over = true;")
                         .foundBy(
-                                "runtime.peer.FoundingWaitTest.more_than_half_of_the_other_founders_must_know_the_storage"),
+                                "runtime.peer.BootstrapBarrierTest.a_majority_of_the_other_initial_members_must_acknowledge_the_storage"),
                 runtime(
-                                "peer/FoundingWait",
+                                "peer/BootstrapBarrier",
                                 "FOUNDED_BY_HALF",
                                 "a storage may vote when only half of the other initial members have"
                                         + " recorded its id",
                                 "return others == 0 ? 0 : others / 2 + 1;",
                                 "return (others + 1) / 2;")
                         .foundBy(
-                                "runtime.peer.FoundingWaitTest.more_than_half_of_the_other_founders_must_know_the_storage"));
+                                "runtime.peer.BootstrapBarrierTest.a_majority_of_the_other_initial_members_must_acknowledge_the_storage"));
     }
 }

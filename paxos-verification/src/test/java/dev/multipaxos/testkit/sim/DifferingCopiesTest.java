@@ -82,12 +82,11 @@ class DifferingCopiesTest {
         work(cluster, INTERVAL);
         StorageRefused failure = cluster.member(3).failure();
         assertThat(failure)
-                .hasMessageContaining(
-                        "node 3 has another state than a majority: members differ in the answers of slots ")
-                .hasMessageMatching(".* is that to command \\d+ of session [0-9a-f]+ in slot \\d+\\. .*");
+                .hasMessageContaining("node 3 has diverged from the majority: members differ in the results of slots ")
+                .hasMessageMatching(".* is that of command \\d+ of session [0-9a-f]+ in slot \\d+\\. .*");
         assertThat(cluster.differences())
                 .isNotEmpty()
-                .allMatch(what -> what.matches(".* nodes \\[1, 2] came to [0-9a-f]+, \\[3] came to [0-9a-f]+\\. .*"));
+                .allMatch(what -> what.matches(".* nodes \\[1, 2] computed [0-9a-f]+, \\[3] computed [0-9a-f]+\\. .*"));
         work(cluster, INTERVAL);
     }
 
@@ -97,8 +96,7 @@ class DifferingCopiesTest {
         ((SumWithHiddenState) cluster.member(2).machine).hiddenState ^= 1;
         work(cluster, INTERVAL);
         assertThat(cluster.member(2).failure())
-                .hasMessageContaining(
-                        "node 2 has another state than a majority: members differ in the state behind slot ");
+                .hasMessageContaining("node 2 has diverged from the majority: members differ in the state after slot ");
     }
 
     @Test
@@ -114,7 +112,7 @@ class DifferingCopiesTest {
                     .isInstanceOfSatisfying(
                             StorageRefused.class,
                             refused -> assertThat(refused.reason()).isEqualTo(Reason.DIFFERENT_STATE))
-                    .hasMessageContaining("let a new node take its place");
+                    .hasMessageContaining("replace the node with members().replace(3, ");
         }
     }
 
@@ -132,8 +130,8 @@ class DifferingCopiesTest {
         }
         assertThat(cluster.differences())
                 .hasSize(SteppedCluster.SIZE)
-                .allMatch(what -> what.contains("No majority agrees, so nobody stops")
-                        && what.contains("is that to command 1 of session"));
+                .allMatch(what -> what.contains("No majority agrees, so no member stops")
+                        && what.contains("is that of command 1 of session"));
     }
 
     /**

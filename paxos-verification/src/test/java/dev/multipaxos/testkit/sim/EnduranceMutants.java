@@ -15,31 +15,31 @@ final class EnduranceMutants {
     static List<Mutant> all() {
         return List.of(
                 netty(
-                                "Servers",
+                                "client/Servers",
                                 "PAUSE_GROWS_FOR_EVER",
                                 "a client's retry backoff doubles without limit",
                                 "leader == null ? PAUSE_NANOS_MAX : PAUSE_NANOS_MIN",
                                 "Long.MAX_VALUE")
                         .foundBy(
-                                "transport.netty.ServersTest.after_a_day_without_an_answer_all_are_still_tried_about_once_a_second"),
+                                "transport.netty.client.ServersTest.after_a_day_of_failures_all_servers_are_still_tried_about_once_a_second"),
                 netty(
-                                "Servers",
+                                "client/Servers",
                                 "SAME_SERVER_AGAIN",
                                 "a client keeps connecting to the same server while all servers have failed"
                                         + " recently",
                                 "turn = (turn + 1) % known.size();\n        for",
                                 "for")
                         .foundBy(
-                                "transport.netty.ServersTest.after_a_day_without_an_answer_all_are_still_tried_about_once_a_second"),
+                                "transport.netty.client.ServersTest.after_a_day_of_failures_all_servers_are_still_tried_about_once_a_second"),
                 netty(
-                                "Servers",
+                                "client/Servers",
                                 "HINTS_FOLLOWED_FOR_EVER",
                                 "a client follows the leader hints of two members that name each other, and"
                                         + " never tries the third",
                                 "preferred != null && ++leadersInTurn <= known.size()",
                                 "preferred != null")
                         .foundBy(
-                                "transport.netty.ServersTest.two_that_name_each_other_do_not_keep_the_client_from_the_third"),
+                                "transport.netty.client.ServersTest.a_redirect_loop_between_two_servers_does_not_keep_the_client_from_the_third"),
                 runtime(
                                 "snapshot/SnapshotRetry",
                                 "RETRY_GROWS_FOR_EVER",
@@ -47,36 +47,37 @@ final class EnduranceMutants {
                                 "PAUSE_NANOS_MAX, failures",
                                 "Long.MAX_VALUE, failures")
                         .foundBy(
-                                "runtime.snapshot.SnapshotRetryTest.it_is_tried_with_growing_pauses_until_it_can_be_read_and_then_installed"),
+                                "runtime.snapshot.SnapshotRetryTest.an_unreadable_snapshot_is_retried_with_backoff_and_installed_once_it_can_be_read"),
                 storage(
-                                "SnapshotWriter",
+                                "snapshot/SnapshotWriter",
                                 "LONELY_BYTE_LOST",
                                 "the last byte of a snapshot is lost if it is the only byte of its chunk",
                                 "if (chunk.position() > 0) {",
                                 "if (chunk.position() > 1) {")
-                        .foundBy("storage.BordersTest.a_snapshot_that_just_fills_a_chunk_is_read_as_it_was_written"),
+                        .foundBy(
+                                "storage.format.StorageBoundariesTest.a_snapshot_whose_size_is_near_a_chunk_boundary_is_read_back_unchanged"),
                 storage(
-                                "Batch",
+                                "journal/Batch",
                                 "RECORD_BEHIND_THE_CHUNK",
                                 "a record is written into a chunk that is up to eight bytes too small",
                                 ".remaining() >= length)",
                                 ".remaining() >= length - 8)")
                         .foundBy(
-                                "storage.BordersTest.a_record_that_just_fits_or_just_does_not_comes_back_and_is_trimmed"),
+                                "storage.format.StorageBoundariesTest.a_record_whose_size_is_near_a_boundary_is_recovered_and_can_be_trimmed"),
                 core(
                                 "Compaction",
                                 "REBUILDING_TAKES_VOTES",
                                 "a rebuilding member keeps accepting values beyond its memory limit",
                                 "learner.executed() != log.base()",
                                 "learner.executed() > log.base()")
-                        .foundBy("core.RebuildingTest.memory_stays_bounded_while_what_is_lost_does_not_come"),
+                        .foundBy("core.RebuildingTest.memory_stays_bounded_while_the_lost_values_do_not_arrive"),
                 core(
                                 "CatchUp",
                                 "REBUILDING_FETCHES_ALL",
                                 "a rebuilding member fetches all later slots, regardless of its memory" + " limit",
                                 " && !(piles && log.bytes() > parameters.retainedBytesMax())",
                                 "")
-                        .foundBy("core.RebuildingTest.memory_stays_bounded_while_what_is_lost_does_not_come"),
+                        .foundBy("core.RebuildingTest.memory_stays_bounded_while_the_lost_values_do_not_arrive"),
                 core(
                                 "Proposer",
                                 "GAP_FILLS_MEMORY",
@@ -84,6 +85,6 @@ final class EnduranceMutants {
                                         + " its memory limit",
                                 " || log.bytes() > parameters.memoryBytesMax()",
                                 "")
-                        .foundBy("core.FlowTest.memory_stays_bounded_while_one_slot_does_not_arrive_anywhere"));
+                        .foundBy("core.FlowTest.memory_stays_bounded_while_one_slot_reaches_no_follower"));
     }
 }

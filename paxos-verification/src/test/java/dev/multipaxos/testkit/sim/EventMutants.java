@@ -7,7 +7,7 @@ import java.util.List;
 /** Bugs in the events that a state machine receives without a command: timers and session ends. */
 final class EventMutants {
     private static final String SIMULATED =
-            "testkit.sim.TimersTest.timers_and_ended_sessions_come_in_the_same_slots_whatever_goes_wrong";
+            "testkit.sim.TimersTest.timers_and_session_ends_are_delivered_in_the_same_slots_on_all_nodes_despite_faults";
 
     private EventMutants() {}
 
@@ -31,11 +31,11 @@ final class EventMutants {
                                 "TIMER_FORGOTTEN_BY_A_RESTART",
                                 "a timer fires only if it was already set at an earlier slot since the last"
                                         + " restart",
-                                "    void fire(Place at) {\n",
+                                "    void fire(ApplyContext at) {\n",
                                 """
                                     private long seen = NEVER;
 
-                                    void fire(Place at) {
+                                    void fire(ApplyContext at) {
                                         long before = seen;
                                         seen = nextMillis();
                                         if (before == NEVER) {
@@ -54,16 +54,17 @@ final class EventMutants {
                                 "execution/LogEvents",
                                 "EVENTS_BEFORE_ALL_KNOW_THEM",
                                 "a member delivers events to its state machine before all members support" + " them",
-                                "used && levels.now().covers(Levels.EVENTS)",
+                                "used && levels.now().covers(FeatureLevels.EVENTS)",
                                 "used")
                         .foundBy(
-                                "runtime.execution.LogEventsTest.before_every_member_knows_of_them_nothing_is_told_and_no_session_is_named"),
+                                "runtime.execution.LogEventsTest.timers_and_session_events_are_disabled_until_the_feature_level_is_raised"),
                 runtime(
-                                "loop/StampClock",
+                                "loop/LogClock",
                                 "TIMER_WAITS_FOR_A_COMMAND",
                                 "timers do not fire until a command is proposed",
                                 "return timer <= now()",
                                 "return timer < 0")
-                        .foundBy("runtime.loop.StampClockTest.a_timer_is_due_once_until_its_batch_may_be_lost"));
+                        .foundBy(
+                                "runtime.loop.LogClockTest.a_timer_is_not_due_again_until_its_batch_may_have_been_lost"));
     }
 }

@@ -14,14 +14,14 @@ final class ForeignStateMutants {
     static List<Mutant> all() {
         return List.of(
                 runtime(
-                                "StoreCheck",
+                                "startup/StoreCheck",
                                 "STORE_OF_OTHER_DIRECTORY",
                                 "a store is accepted if only its cluster id matches",
                                 "binding.storageId() != storageId || ",
                                 "")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_starts_on_a_foreign_store"),
                 runtime(
-                                "StoreCheck",
+                                "startup/StoreCheck",
                                 "UNBOUND_STORE_JOINS",
                                 "a store without a binding is accepted beside an empty directory",
                                 "kind == Kind.UNBOUND && !hasLog && !mayBootstrap",
@@ -42,40 +42,42 @@ final class ForeignStateMutants {
                                 "members, 0)")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_admits_a_foreign_directory"),
                 runtime(
-                                "StateSources",
+                                "startup/StateSources",
                                 "PROGRESS_OF_NON_MEMBER",
                                 "the progress that a joining node claims is trusted",
                                 "claimedProgress(message) <= replica.knownUpTo()",
                                 "claimedProgress(message) >= 0")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node"),
                 runtime(
-                                "StateSources",
+                                "startup/StateSources",
                                 "LOG_OF_NON_MEMBER",
                                 "log entries from a joining node are accepted",
                                 "!(message instanceof Message.CatchUpReply) && ",
                                 "")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node"),
                 runtime(
-                                "MemberFrames",
+                                "group/PeerMessageDispatcher",
                                 "SNAPSHOT_OF_NON_MEMBER",
                                 "the snapshot that a joining node offers is fetched",
                                 "!sources.isTrusted(from)",
                                 "from == self")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node"),
                 runtime(
-                                "StorageStart",
+                                "startup/StorageRecovery",
                                 "RESTART_POINT_RENEWED",
                                 "every start sets a new restart point, so that failed starts make a stale"
                                         + " data directory look current",
                                 "if (kept != null) {",
                                 "if (kept != null && token == 0) {")
-                        .foundBy("testkit.sim.ForeignStateTest.no_node_admits_an_old_copy_that_was_started_often"),
+                        .foundBy(
+                                "testkit.sim.ForeignStateTest.no_node_admits_a_stale_data_directory_that_was_started_many_times"),
                 runtime(
-                                "MemberFrames",
+                                "group/PeerMessageDispatcher",
                                 "JOINER_REPLAYS_FIRST_SLOT",
                                 "a joining node replays the log into an empty store, and misses the data from before slot 1",
                                 "request.fromSlot() == 1",
                                 "request.fromSlot() == 0")
-                        .foundBy("testkit.StoreBindingTest.unannounced_data_reaches_the_members_that_are_added"));
+                        .foundBy(
+                                "testkit.StoreBindingTest.existing_data_that_the_store_does_not_declare_reaches_the_members_that_are_added"));
     }
 }

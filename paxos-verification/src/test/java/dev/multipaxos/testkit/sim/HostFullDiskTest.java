@@ -77,7 +77,7 @@ class HostFullDiskTest {
             job.idle();
             drain(job);
             assertThat(journal.space().isFull()).isTrue();
-            assertThatThrownBy(() -> snapshotAllGroups(journal, 2)).hasMessageContaining("This snapshot is given up");
+            assertThatThrownBy(() -> snapshotAllGroups(journal, 2)).hasMessageContaining("This snapshot is abandoned");
             disk.clearFailure();
             drain(job);
 

@@ -28,7 +28,7 @@ class LeakCheckTest {
     @Test
     void idle_real_nodes_and_clients_have_released_all_resources() {
         assertThat(new MutantLoader(Map.of())
-                        .test("testkit.QuietService.everything_is_given_back")
+                        .test("testkit.QuietService.all_resources_are_released")
                         .apply(1))
                 .isNull();
     }

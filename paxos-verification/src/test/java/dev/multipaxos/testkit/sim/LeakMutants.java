@@ -24,8 +24,8 @@ final class LeakMutants {
                         "BATCHED_BYTES_NOT_GIVEN_BACK",
                         "a command from another node or a client leaks one byte of the request budget when"
                                 + " it is proposed",
-                        "room.leave(chunk.count(), chunk.bytes());\n            origin.proposed",
-                        "room.leave(chunk.count(), chunk.bytes() - 1);\n            origin.proposed"),
+                        "requestBudget.leave(chunk.count(), chunk.bytes());\n" + "            origin.proposed",
+                        "requestBudget.leave(chunk.count(), chunk.bytes() - 1);\n" + "            origin.proposed"),
                 runtime(
                         "calls/ClientQueries",
                         "QUERY_KEEPS_A_BYTE",
@@ -37,8 +37,8 @@ final class LeakMutants {
                         "REFUSED_FORWARD_KEEPS_ITS_ROOM",
                         "commands that are forwarded to a node that does not lead never release their"
                                 + " request budget",
-                        "leads ? size - pieces.bytes() : size",
-                        "leads ? size - pieces.bytes() : 0"),
+                        "leads ? size - batchSplitter.bytes() : size",
+                        "leads ? size - batchSplitter.bytes() : 0"),
                 runtime(
                         "calls/ClientService",
                         "CLOSED_CLIENT_KEPT",
@@ -49,26 +49,28 @@ final class LeakMutants {
                         "calls/Call",
                         "ANSWERED_CALL_KEEPS_A_BYTE",
                         "a successful call leaks one byte of the request budget",
-                        "tell(T answer) {\n        room.leave(1, bytes);",
-                        "tell(T answer) {\n        room.leave(1, bytes - 1);"),
+                        "completeFuture(T answer) {\n" + "        requestBudget.leave(1, bytes);",
+                        "completeFuture(T answer) {\n" + "        requestBudget.leave(1, bytes - 1);"),
                 runtime(
                         "calls/Call",
                         "FAILED_CALL_KEEPS_ITS_ROOM",
                         "a failed call never releases its request budget",
-                        "tellFailure(Throwable cause) {\n        room.leave(1, bytes);",
-                        "tellFailure(Throwable cause) {"),
+                        "failFuture(Throwable cause) {\n" + "        requestBudget.leave(1, bytes);",
+                        "failFuture(Throwable cause) {"),
                 runtime(
                         "calls/PendingReads",
                         "ANSWERED_QUESTION_KEPT",
                         "a read index request is kept after it has been answered",
-                        "asked.remove(token);\n        if (question != null) {\n            answered(question",
-                        "asked.get(token);\n        if (question != null) {\n            answered(question"),
+                        "inFlight.remove(token);\n" + "        if (readIndexRound != null) {\n"
+                                + "            answered(readIndexRound",
+                        "inFlight.get(token);\n" + "        if (readIndexRound != null) {\n"
+                                + "            answered(readIndexRound"),
                 runtime(
                         "calls/PendingReads",
                         "REFUSED_QUESTION_KEPT",
                         "a read index request is kept after it has been rejected",
-                        "asked.remove(token);\n        if (question != null) {\n            waiting",
-                        "asked.get(token);\n        if (question != null) {\n            waiting"),
+                        "inFlight.remove(token);\n" + "        if (readIndexRound != null) {\n" + "            waiting",
+                        "inFlight.get(token);\n" + "        if (readIndexRound != null) {\n" + "            waiting"),
                 runtime(
                         "calls/Batcher",
                         "WAITING_BYTES_CREEP",
@@ -76,7 +78,7 @@ final class LeakMutants {
                         "waitingBytes -= next.bytes();",
                         "waitingBytes -= next.bytes() - 1;"),
                 runtime(
-                        "calls/Forwarded",
+                        "calls/ForwardedProposals",
                         "FORWARDED_BYTES_CREEP",
                         "a forwarded call releases one byte less than it acquired",
                         "bytes -= gone ? call.payload().length() : 0;",
@@ -94,7 +96,7 @@ final class LeakMutants {
                         "-(value.bytes() + SLOT_OVERHEAD_BYTES)",
                         "-value.bytes()"),
                 runtime(
-                        "loop/Room",
+                        "loop/RequestBudget",
                         "REFUSED_CALL_IS_COUNTED",
                         "a call that is rejected for overload still counts against the request budget",
                         "count.addAndGet(-calls);\n            return",
@@ -125,6 +127,6 @@ final class LeakMutants {
                                 silent,
                                 silent + " && !sending.over")
                         .foundBy(
-                                "runtime.snapshot.SnapshotTransferTest.what_a_receiver_will_need_is_kept_until_it_has_it_or_is_silent"));
+                                "runtime.snapshot.SnapshotTransferTest.the_log_that_a_receiver_needs_is_kept_until_it_is_served_or_the_receiver_times_out"));
     }
 }

@@ -26,7 +26,7 @@ final class LeaseMutants {
                                 "a leader uses a lease for its full duration, without a margin for clock" + " drift",
                                 "oldest + parameters.leaseUseNanos();",
                                 "oldest + parameters.leaseNanos();")
-                        .foundBy("core.LeaseTest.a_leader_counts_a_lease_from_when_it_asked_for_it"),
+                        .foundBy("core.LeaseTest.a_leader_measures_its_lease_from_the_time_of_the_request"),
                 core(
                                 "Lease",
                                 "LEASE_OF_THE_LATEST",
@@ -34,7 +34,8 @@ final class LeaseMutants {
                                         + " grant that it needs",
                                 "oldest = askedAt.of(latest);",
                                 "")
-                        .foundBy("core.LeaseTest.of_five_the_older_of_the_two_latest_grants_counts"),
+                        .foundBy(
+                                "core.LeaseTest.with_five_members_the_older_of_the_two_latest_grants_determines_the_lease"),
                 core(
                         "Lease",
                         "LEASE_NOT_AWAITED",
@@ -48,14 +49,14 @@ final class LeaseMutants {
                                 "if (nanos > grantMax || isGrantedToAnother(leader.node())) {",
                                 "if (nanos > grantMax) {")
                         .foundBy(
-                                "core.LeaseTest.nothing_is_granted_for_longer_than_is_on_the_disk_nor_to_a_second_leader"),
+                                "core.LeaseTest.a_node_grants_no_lease_beyond_its_durable_limit_and_none_to_a_second_leader"),
                 core(
                                 "Campaign",
                                 "LEASE_GRANTER_CAMPAIGNS",
                                 "a member campaigns before a lease that it granted has expired",
                                 "if (lease.bars(self)) {",
                                 "if (false) {")
-                        .foundBy("core.LeaseTest.who_granted_a_lease_does_not_campaign_until_it_ends"),
+                        .foundBy("core.LeaseTest.a_grantor_does_not_campaign_until_the_lease_expires"),
                 core(
                         "Lease",
                         "LEASE_FORGOTTEN",
@@ -64,13 +65,13 @@ final class LeaseMutants {
                         "return now < awaitedUntil || isGrantedToAnother(candidate);",
                         "return isGrantedToAnother(candidate);"),
                 runtime(
-                                "journal/Standing",
+                                "journal/JournalMetadata",
                                 "LEASE_LIMIT_TRIMMED_AWAY",
                                 "journal truncation loses the record that leases were granted",
                                 "notes.add(new LeaseLimit(leaseNanosMax));",
                                 "")
                         .foundBy(
-                                "runtime.journal.JournalWriterTest.what_touches_no_slot_is_said_again_above_the_durable_end_before_the_journal_goes"),
+                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
                 runtime(
                                 "loop/LeaseClock",
                                 "LEASE_LIMIT_LOWERED_EARLY",
@@ -79,7 +80,7 @@ final class LeaseMutants {
                                 "if (noted || (awaited == 0 && grantNanos == 0) || now < awaited) {",
                                 "if (noted || (awaited == 0 && grantNanos == 0)) {")
                         .foundBy(
-                                "runtime.loop.LeaseClockTest.shorter_leases_are_recorded_when_the_longer_ones_are_over_and_none_are_too"),
+                                "runtime.loop.LeaseClockTest.a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired"),
                 runtime(
                                 "loop/LeaseClock",
                                 "LEASE_LIMIT_IGNORED",
@@ -88,7 +89,7 @@ final class LeaseMutants {
                                 "awaited = Math.max(grantNanos, recordedNanos);",
                                 "awaited = grantNanos;")
                         .foundBy(
-                                "runtime.loop.LeaseClockTest.shorter_leases_are_recorded_when_the_longer_ones_are_over_and_none_are_too"),
+                                "runtime.loop.LeaseClockTest.a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired"),
                 core(
                                 "Lease",
                                 "RELEASE_OF_ANOTHER_BALLOT",
@@ -96,7 +97,8 @@ final class LeaseMutants {
                                         + " ballot of the same node",
                                 "if (given.equals(grantedTo)) {",
                                 "if (given.node() == grantedTo.node()) {")
-                        .foundBy("core.HandingOverTest.what_was_granted_to_a_later_ballot_of_the_same_node_stays"),
+                        .foundBy(
+                                "core.LeadershipTransferTest.a_stale_transfer_does_not_release_a_lease_granted_to_a_later_ballot_of_the_same_node"),
                 core(
                                 "Lease",
                                 "LATE_QUESTION_AGES_A_GRANT",
@@ -104,15 +106,17 @@ final class LeaseMutants {
                                         + " then be released",
                                 "leader.node() == grantedTo.node() ? grantedTo.max(leader) : leader;",
                                 "leader;")
-                        .foundBy("core.HandingOverTest.a_late_question_for_a_lease_does_not_make_a_grant_an_older_one"),
+                        .foundBy(
+                                "core.LeadershipTransferTest.a_delayed_lease_request_does_not_lower_the_ballot_of_a_grant"),
                 core(
                                 "Campaign",
                                 "PROPOSES_AFTER_TAKE_OVER",
                                 "a leader keeps its ballot and serves lease reads after it has transferred"
                                         + " leadership",
                                 "Ballot givenUp = proposer.ballot();\n            stepDown(effects);",
-                                "Ballot givenUp = proposer.ballot();\n            handingOver.abandon();")
-                        .foundBy("core.HandingOverTest.another_member_leads_at_once_though_leases_last"),
+                                "Ballot givenUp = proposer.ballot();\n" + "            leadershipTransfer.abandon();")
+                        .foundBy(
+                                "core.LeadershipTransferTest.the_target_becomes_leader_immediately_despite_unexpired_leases"),
                 core(
                         "Replica",
                         "LEASE_WITHOUT_RECOVERY",

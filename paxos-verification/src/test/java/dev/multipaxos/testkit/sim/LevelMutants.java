@@ -12,34 +12,34 @@ final class LevelMutants {
     static List<Mutant> all() {
         return List.of(
                 runtime(
-                                "peer/Raising",
+                                "peer/FeatureLevelUpgrade",
                                 "RAISED_WITHOUT_ASKING",
                                 "a leader assumes that all members support its own feature levels",
                                 "common = common.common(theirs);",
                                 "")
                         .foundBy(
-                                "runtime.peer.RaisingTest.the_version_rises_to_the_lowest_once_every_member_was_heard"),
+                                "runtime.peer.FeatureLevelUpgradeTest.the_version_is_raised_to_the_lowest_supported_one_once_all_members_are_connected"),
                 runtime(
                         "execution/Execution",
                         "VERSION_NOT_IN_SNAPSHOT",
                         "a snapshot does not record the agreed feature levels",
                         "levels.now(),\n                members.changed()",
-                        "Levels.NONE,\n                members.changed()"),
+                        "FeatureLevels.NONE,\n" + "                members.changed()"),
                 runtime(
-                        "execution/AgreedLevels",
+                        "execution/ClusterFeatureLevels",
                         "VERSION_OF_ITS_OWN",
                         "a command is executed at the member's own version instead of the version agreed in"
                                 + " the log",
                         "        return agreed;\n",
                         "        return own;\n"),
                 runtime(
-                                "execution/AgreedLevels",
+                                "execution/ClusterFeatureLevels",
                                 "LEVELS_FALL",
                                 "when two leaders raise the feature levels, the later levels win even if"
                                         + " they are lower",
                                 "agreed = agreed.raisedTo(levels);",
                                 "agreed = levels;")
-                        .foundBy("runtime.execution.AgreedLevelsTest.what_was_once_said_stays"),
+                        .foundBy("runtime.execution.ClusterFeatureLevelsTest.feature_levels_never_decrease"),
                 runtime(
                                 "peer/Handshake",
                                 "WHO_CANNOT_READ_IS_LET_IN",
@@ -47,6 +47,6 @@ final class LevelMutants {
                                 "return member.levels().covers(required)",
                                 "return member.levels().level() >= 0")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.who_cannot_read_what_every_member_could_is_refused_naming_what_to_start"));
+                                "runtime.peer.HandshakeTest.a_peer_below_the_cluster_feature_level_is_refused_with_the_required_version"));
     }
 }

@@ -23,7 +23,8 @@ final class MemberMutants {
                                         + " know that slot's configuration yet",
                                 "return merging != null\n                && slot <= learner.chosenUpTo() + parameters.alpha()",
                                 "return merging != null\n                && slot <= learner.chosenUpTo() + parameters.alpha() + 1")
-                        .foundBy("core.DecidersTest.what_was_found_beyond_the_window_waits"),
+                        .foundBy(
+                                "core.DecidersTest.a_recovered_value_beyond_the_window_is_not_proposed_until_its_configuration_is_known"),
                 core(
                                 "Proposer",
                                 "COUNT_BY_NEWEST_CONFIGURATION",
@@ -31,14 +32,14 @@ final class MemberMutants {
                                         + " configuration",
                                 "if (members.of(slot).isPhase2Quorum(votes[at(slot)])) {",
                                 "if (members.latest().isPhase2Quorum(votes[at(slot)])) {")
-                        .foundBy("core.DecidersTest.votes_are_counted_by_the_members_of_the_slot"),
+                        .foundBy("core.DecidersTest.votes_are_counted_in_the_configuration_that_governs_the_slot"),
                 core(
                                 "Proposer",
                                 "CONFIGURATION_WHEN_ACCEPTED",
                                 "a leader applies a membership change as soon as it has proposed it",
                                 "bytesInFlight += value.bytes();",
                                 "bytesInFlight += value.bytes();\n        members.read(slot, value);")
-                        .foundBy("core.DecidersTest.a_change_that_is_not_chosen_changes_nothing"),
+                        .foundBy("core.DecidersTest.a_change_that_is_not_chosen_has_no_effect"),
                 core(
                                 "Proposer",
                                 "NEW_CONFIGURATION_NOT_ASKED",
@@ -53,42 +54,44 @@ final class MemberMutants {
                                         + " promised",
                                 "&& merging.decides(slot, members.of(slot));",
                                 "&& merging.decides(slot, members.of(learner.chosenUpTo() + 1));")
-                        .foundBy("core.DecidersTest.nothing_is_proposed_to_new_members_before_they_have_answered"),
+                        .foundBy(
+                                "core.DecidersTest.a_leader_does_not_propose_to_a_new_configuration_before_its_members_have_promised"),
                 core(
-                                "Electorate",
+                                "VoterSet",
                                 "HALF_A_ZONE_VOTES",
                                 "half of the members of a zone are enough for its vote",
                                 "2 * Long.bitCount(votes & zone) > Long.bitCount(zone)",
                                 "2 * Long.bitCount(votes & zone) >= Long.bitCount(zone)")
-                        .foundBy("core.ZonesTest.any_two_quorums_of_any_small_cluster_meet"),
+                        .foundBy("core.ZonesTest.phase_1_and_phase_2_quorums_intersect_in_every_small_cluster"),
                 core(
-                                "Electorate",
+                                "VoterSet",
                                 "LEARNER_VOTES",
                                 "the vote of a non-member is counted",
                                 "return Long.bitCount(votes & seats) >= quorums.phase2();",
                                 "return Long.bitCount(votes) >= quorums.phase2();")
-                        .foundBy("core.DecidersTest.the_vote_of_a_node_that_is_no_member_yet_does_not_count"),
+                        .foundBy("core.DecidersTest.the_vote_of_a_node_that_is_not_yet_a_member_does_not_count"),
                 core(
                                 "Members",
                                 "INSTALL_KEEPS_CONFIGURATION",
                                 "a node that installs a snapshot ignores the configuration in it",
-                                "if (said != null) {",
+                                "if (newRegister != null) {",
                                 "if (false) {")
-                        .foundBy("core.DecidersTest.a_snapshot_says_who_decides"),
+                        .foundBy("core.DecidersTest.an_installed_snapshot_updates_the_voters"),
                 core(
                                 "Campaign",
                                 "LEARNER_CAMPAIGNS",
                                 "a non-member campaigns",
                                 "&& members.decides(learner.chosenUpTo() + 1)\n",
                                 "\n")
-                        .foundBy("core.DecidersTest.who_is_no_member_does_not_campaign"),
+                        .foundBy("core.DecidersTest.a_non_member_does_not_campaign"),
                 core(
                                 "Campaign",
                                 "LEARNER_KEEPS_SILENT",
                                 "a non-member does not ask for the leader, so no election starts",
                                 "if (election.mayLead() && (",
                                 "if (election.mayLead() && members.decides(learner.chosenUpTo() + 1) && (")
-                        .foundBy("core.DecidersTest.who_may_not_campaign_asks_all_the_same"));
+                        .foundBy(
+                                "core.DecidersTest.a_node_that_may_not_campaign_still_polls_its_peers_so_that_a_leader_is_elected"));
     }
 
     /** Bugs in distinguishing two storages with the same node id. */
@@ -100,7 +103,8 @@ final class MemberMutants {
                                 "a member's messages are accepted regardless of its storage id",
                                 "if (named != 0 && named != storage) {",
                                 "if (false) {")
-                        .foundBy("core.ReconfigurationTest.a_twin_of_a_new_member_does_not_count"),
+                        .foundBy(
+                                "core.ReconfigurationTest.a_second_process_with_the_id_of_a_new_member_does_not_count"),
                 core(
                                 "Members",
                                 "TWIN_REMEMBERED",
@@ -109,21 +113,22 @@ final class MemberMutants {
                                 "forget.accept(seat);",
                                 "")
                         .foundBy(
-                                "core.DecidersTest.what_a_twin_has_promised_is_forgotten_when_the_log_names_the_other"),
+                                "core.DecidersTest.a_promise_is_discarded_when_the_log_names_a_different_storage_for_its_sender"),
                 core(
                                 "Members",
                                 "TWIN_CAMPAIGNS",
                                 "a node campaigns although the log records a different storage for its id",
                                 "return (of(slot).seats() & bit(self)) != 0 && (named == 0 || ownStorage == 0 || named == ownStorage);",
                                 "return (of(slot).seats() & bit(self)) != 0;")
-                        .foundBy("core.DecidersTest.a_twin_of_the_only_member_does_not_lead"),
+                        .foundBy(
+                                "core.DecidersTest.a_second_process_with_the_id_of_the_only_member_does_not_become_leader"),
                 core(
                                 "Register",
                                 "OLD_ID_NEW_STORE",
                                 "a membership change assigns a different storage to an existing member",
                                 "} else if (members.storage(voter.node()) != 0 && members.storage(voter.node()) != voter.storage()) {",
                                 "} else if (false) {")
-                        .foundBy("core.ReconfigurationTest.the_log_says_which_changes_take_effect"));
+                        .foundBy("core.ReconfigurationTest.only_valid_changes_in_the_log_take_effect"));
     }
 
     /** Bugs in deciding when the new members can take over and the old members can be released. */
@@ -135,14 +140,15 @@ final class MemberMutants {
                                 "a leader switches to a configuration of which no quorum is reachable",
                                 "return next.isPhase1Quorum(ready) && next.isPhase2Quorum(ready) ? null : silent;",
                                 "return null;")
-                        .foundBy("core.ReconfigurationTest.it_removes_nobody_who_is_needed"),
+                        .foundBy(
+                                "core.ReconfigurationTest.a_change_does_not_remove_a_member_that_is_needed_for_a_quorum"),
                 core(
                                 "Reconfiguration",
                                 "NEW_VOTER_TOO_FAR_BEHIND",
                                 "a node becomes a member while it is still far behind the log",
                                 "if (isNew && (!answers || behind >= parameters.alpha())) {",
                                 "if (isNew && !answers) {")
-                        .foundBy("core.ReconfigurationTest.it_waits_for_a_new_member_that_is_far_behind"),
+                        .foundBy("core.ReconfigurationTest.a_change_waits_for_a_new_member_that_lags_far_behind"),
                 core(
                                 "Compaction",
                                 "HOLDS_FALLS_SILENT",
@@ -150,7 +156,8 @@ final class MemberMutants {
                                         + " all of it was cleared",
                                 "&& executed <= holdsOf(self)\n                && members.register().isSettled()) {",
                                 "&& executed <= holdsOf(self)) {")
-                        .foundBy("core.ReconfigurationTest.members_say_what_they_hold_until_a_change_is_settled"),
+                        .foundBy(
+                                "core.ReconfigurationTest.members_keep_reporting_the_slots_they_hold_until_a_change_is_settled"),
                 core(
                                 "Reconfiguration",
                                 "REMOVED_BEFORE_IT_IS_HELD",
@@ -169,9 +176,9 @@ final class MemberMutants {
                                 "LEASE_OUTLIVES_CONFIGURATION",
                                 "a leader relies on leases from the old configuration, although the new one"
                                         + " could elect another leader",
-                                "if (!electorate.equals(judged)) {",
-                                "if (judged == null) {")
-                        .foundBy("core.ChangingLeadersTest.a_lease_ends_with_those_who_granted_it"),
+                                "if (!voterSet.equals(cachedElectorate)) {",
+                                "if (cachedElectorate == null) {")
+                        .foundBy("core.ChangingLeadersTest.a_lease_ends_when_the_members_that_granted_it_are_removed"),
                 core(
                                 "Lease",
                                 "ALONE_AGAIN_DOES_NOT_WAIT",
@@ -180,16 +187,16 @@ final class MemberMutants {
                                 "return now < awaitedUntil || isGrantedToAnother(candidate);",
                                 "return (now < awaitedUntil && !members.isAlone(learner.chosenUpTo() + 1))\n                || isGrantedToAnother(candidate);")
                         .foundBy(
-                                "core.ChangingLeadersTest.who_decides_alone_waits_for_what_it_granted_when_it_did_not"),
+                                "core.ChangingLeadersTest.a_node_that_becomes_the_only_voter_waits_for_the_lease_it_granted_to_expire"),
                 core(
                                 "ReadBarrier",
                                 "ROUND_CONFIRMED_BY_ANOTHER_CONFIGURATION",
                                 "a read is confirmed by the latest configuration instead of the one in"
                                         + " effect when its round began",
-                                "                && asking.getFirst()\n                        .judges()\n",
+                                "                && asking.getFirst()\n" + "                        .voterSet()\n",
                                 "                && members.latest()\n")
                         .foundBy(
-                                "core.ChangingLeadersTest.a_read_is_confirmed_by_those_who_decided_when_its_round_began"));
+                                "core.ChangingLeadersTest.a_read_must_be_confirmed_by_the_voters_at_the_start_of_its_round"));
     }
 
     /** Bugs that affect a returning or sole member after the other members have been removed. */
@@ -202,7 +209,7 @@ final class MemberMutants {
                                         + " arrived out of order",
                                 "if (helped && reply.more() && prefix(fetch) == last) {",
                                 "if (helped && reply.more()) {")
-                        .foundBy("core.FlowTest.the_parts_of_an_answer_may_overtake_each_other"),
+                        .foundBy("core.FlowTest.the_parts_of_a_catch_up_response_may_arrive_out_of_order"),
                 core(
                                 "CatchUp",
                                 "OWN_DISK_NEEDS_OTHERS",
@@ -211,7 +218,7 @@ final class MemberMutants {
                                 "return prefix(fetch) < (fetch == lost ? log.base() : known());",
                                 "return prefix(fetch) < known();")
                         .foundBy(
-                                "core.RebuildingTest.what_follows_a_snapshot_is_on_its_own_disk_and_needs_nobody_else"),
+                                "core.RebuildingTest.the_slots_after_a_snapshot_are_read_from_the_local_disk_without_any_peer"),
                 core(
                                 "Register",
                                 "LONE_LEADER_GIVES_UP",
@@ -220,7 +227,7 @@ final class MemberMutants {
                                 "return isOnly(members, node) || (former != null && isOnly(former, node));",
                                 "return isOnly(members, node);")
                         .foundBy(
-                                "core.ReconfigurationTest.a_lone_member_has_to_lead_until_others_have_heard_that_they_are_members"),
+                                "core.ReconfigurationTest.a_sole_member_must_lead_until_the_change_that_adds_members_is_settled"),
                 runtime(
                                 "snapshot/SnapshotSender",
                                 "TRANSFER_NEVER_ENDS",
@@ -229,7 +236,7 @@ final class MemberMutants {
                                 "fromSlot - 1);\n            giveUp(sending);",
                                 "fromSlot - 1);\n            sending.close();")
                         .foundBy(
-                                "runtime.snapshot.SnapshotTransferTest.a_receiver_that_reads_the_log_instead_is_sent_nothing_more_and_the_transfer_has_ended"));
+                                "runtime.snapshot.SnapshotTransferTest.a_transfer_ends_when_its_receiver_catches_up_from_the_log_instead"));
     }
 
     /** Bugs in the handshake, which decides whether a node is admitted and with which storage. */
@@ -239,9 +246,10 @@ final class MemberMutants {
                                 "peer/Handshake",
                                 "STRANGERS_REFUSED",
                                 "a new member is rejected by the members that were offline when it was" + " added",
-                                "!members.isMember(member.from()) && !member.levels().covers(Levels.MEMBERS)",
+                                "!members.isMember(member.from()) && !member.levels().covers(FeatureLevels.MEMBERS)",
                                 "!members.isMember(member.from())")
-                        .foundBy("runtime.peer.HandshakeTest.a_stranger_may_become_a_member_if_it_knows_how"),
+                        .foundBy(
+                                "runtime.peer.HandshakeTest.a_non_member_is_admitted_only_if_it_supports_membership_changes"),
                 runtime(
                                 "peer/Handshake",
                                 "PIN_BEATS_THE_LOG",
@@ -250,7 +258,7 @@ final class MemberMutants {
                                 "boolean pinned = identity.isFounder(node) && members.storage(node) == 0;",
                                 "boolean pinned = true;")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.the_log_says_with_which_storage_a_member_comes_and_who_is_none_any_more"),
+                                "runtime.peer.HandshakeTest.the_membership_in_the_log_determines_storage_ids_and_removed_members"),
                 core(
                                 "Members",
                                 "PINNED_TWIN_IS_NAMED",
@@ -258,7 +266,8 @@ final class MemberMutants {
                                         + " but never took part",
                                 "if (!register.isMember(node)) {",
                                 "if (true) {")
-                        .foundBy("core.ReconfigurationTest.a_founder_is_known_by_the_storage_that_takes_part"));
+                        .foundBy(
+                                "core.ReconfigurationTest.an_initial_member_is_identified_by_the_storage_that_participates_in_the_protocol"));
     }
 
     /** Bugs in recovering the membership after a restart. */
@@ -271,7 +280,7 @@ final class MemberMutants {
                                 "if (stored.equals(register)) {",
                                 "if (true) {")
                         .foundBy(
-                                "runtime.execution.ChosenMembersTest.a_state_machine_with_a_store_of_its_own_keeps_who_decides"),
+                                "runtime.execution.ChosenMembersTest.a_durable_state_machine_keeps_the_membership_across_a_restart"),
                 core(
                                 "Replay",
                                 "PREFIX_WITH_LOST_VALUES_GOVERNS",
@@ -279,42 +288,44 @@ final class MemberMutants {
                                         + " configuration is still in effect",
                                 "base = endOfHole(slot);",
                                 "base = endOfHole(slot);\n                executed = base;")
-                        .foundBy("core.DecidersTest.who_has_lost_a_change_does_not_lead"),
+                        .foundBy(
+                                "core.DecidersTest.a_node_that_has_lost_a_chosen_membership_change_does_not_become_leader"),
                 runtime(
-                                "journal/Standing",
+                                "journal/JournalMetadata",
                                 "REGISTER_TRIMMED_AWAY",
                                 "journal truncation loses the members' addresses, so a node without its"
                                         + " snapshot contacts removed members",
                                 "if (contacts != null) {",
                                 "if (false) {")
-                        .foundBy("runtime.journal.StandingTest.where_the_members_are_is_said_again_at_a_trim"));
+                        .foundBy("runtime.journal.JournalMetadataTest.member_addresses_are_rewritten_at_a_trim"));
     }
 
     /** Bugs in how a leader handles a request for a membership change. */
     static List<Mutant> changeRequests() {
         return List.of(
                 runtime(
-                                "MemberChanges",
+                                "membership/MemberChanges",
                                 "LEVEL_NOT_ASKED",
                                 "the membership changes although one member does not support membership" + " changes",
                                 "if (concerned && !parts.handshake().levels(node).covers(needed)) {",
                                 "if (false) {")
-                        .foundBy("testkit.VersionsTest.the_members_change_when_every_one_of_them_can_read_it"),
+                        .foundBy(
+                                "testkit.VersionsTest.a_membership_change_waits_until_the_library_of_every_member_supports_it"),
                 runtime(
-                                "MemberChanges",
+                                "membership/MemberChanges",
                                 "RETRY_IS_SUPERSEDED",
                                 "the retry of a change that has already taken effect is rejected",
                                 "if (slot != 0) {",
                                 "if (false) {")
-                        .foundBy(
-                                "testkit.ClientServiceTest.a_change_that_took_effect_is_not_refused_when_it_is_asked_for_again"),
+                        .foundBy("testkit.ClientServiceTest.retrying_a_completed_membership_change_succeeds"),
                 runtime(
-                                "MemberChanges",
+                                "membership/MemberChanges",
                                 "SOLE_FOUNDER_GROWS",
                                 "a single-node cluster grows although its start settings would bootstrap it"
                                         + " again on an empty disk",
                                 "if (identity.founding().members().size() == 1",
-                                "if (wish.withdrawn()")
-                        .foundBy("testkit.MembersTest.who_has_founded_alone_grows_once_it_is_started_by_joining"));
+                                "if (changeRequest.withdrawn()")
+                        .foundBy(
+                                "testkit.MembersTest.a_single_member_cluster_can_grow_only_after_its_member_is_restarted_with_join"));
     }
 }

@@ -8,33 +8,39 @@ import java.util.List;
 final class NettyMutants {
 
     private static final String FAULTY_NETWORK =
-            "testkit.FaultyNetworkTest.each_command_is_executed_once_or_its_caller_is_told";
+            "testkit.FaultyNetworkTest.each_command_is_executed_once_or_its_caller_gets_a_failure";
 
     private NettyMutants() {}
 
     static List<Mutant> all() {
         return List.of(
                 netty(
-                                "ClientCall",
+                                "client/ClientCall",
                                 "LOST_CALL_COUNTS_AS_REFUSED",
                                 "a client forgets that a command was sent when its connection is lost",
-                                "void lost() {\n        away = false;",
-                                "void lost() {\n        submissions--;\n        away = false;")
+                                "void lost() {\n" + "        inFlight = false;",
+                                "void lost() {\n" + "        submissions--;\n" + "        inFlight = false;")
                         .foundBy(FAULTY_NETWORK),
                 netty(
-                                "CommandCalls",
+                                "client/CommandCalls",
                                 "RESENT_UNDER_ANOTHER_NUMBER",
                                 "a command that a client resends after a lost connection gets a new"
                                         + " sequence number",
-                                "call.lost();\n            resend = true;\n        });\n    }\n\n    /** Nobody",
-                                "session.remove(call);\n            waiting.add(call);\n        });\n    }\n\n    /** Nobody")
+                                "call.lost();\n" + "            resend = true;\n" + "        });\n" + "    }\n" + "\n"
+                                        + "    /** Handles a disconnect. A pending request to close the session can no longer get a response. */",
+                                "session.remove(call);\n" + "            waiting.add(call);\n" + "        });\n"
+                                        + "    }\n" + "\n"
+                                        + "    /** Handles a disconnect. A pending request to close the session can no longer get a response. */")
                         .foundBy(FAULTY_NETWORK),
                 netty(
-                                "ClientRuntime",
+                                "client/routing/ClientRuntime",
                                 "SENT_ONCE_IS_NEVER_SENT",
                                 "a command that was sent once is reported as not executed when it times out",
-                                "call.submissions() > 0) {\n            call.fail(new PaxosException.OutcomeUnknown(\"no answer",
-                                "call.submissions() > 1) {\n            call.fail(new PaxosException.OutcomeUnknown(\"no answer")
+                                "call.submissions() > 0) {\n"
+                                        + "            call.fail(new PaxosException.OutcomeUnknown(\n"
+                                        + "                    \"no response before the deadline: the command was sent and may be executed, now or\"",
+                                "call.submissions() > 1) {\n"
+                                        + "            call.fail(new PaxosException.OutcomeUnknown(\"no response before the deadline: the command was sent and may be executed, now or\"")
                         .foundBy(FAULTY_NETWORK));
     }
 }

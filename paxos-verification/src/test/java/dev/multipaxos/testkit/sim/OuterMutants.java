@@ -59,19 +59,19 @@ final class OuterMutants {
                         "case BALLOT_ROUND -> round = in.readInt64();",
                         "case BALLOT_ROUND -> round = in.readInt64() & 7;"),
                 wire(
-                        "MessageWriter",
+                        "peer/MessageWriter",
                         "CHOICE_TOLD_AS_VOTE",
                         "the chosen flag of a promise's entry is lost when it is encoded",
                         ".setChosen(entry.chosen())",
                         ".setChosen(false)"),
                 wire(
-                        "MessageWriter",
+                        "peer/MessageWriter",
                         "COVERED_RANGE_DROPPED",
                         "the end of the range that a promise chunk covers is lost when it is encoded",
                         ".setCoveredTo(promise.coveredTo())",
                         ".setCoveredTo(Long.MAX_VALUE)"),
                 wire(
-                        "MessageWriter",
+                        "peer/MessageWriter",
                         "READ_ROUND_DROPPED",
                         "the read round of a heartbeat is lost when it is encoded",
                         "beat.readRound()",
@@ -82,82 +82,85 @@ final class OuterMutants {
     static List<Mutant> journal() {
         return List.of(
                 storage(
-                        "Journal",
+                        "journal/Journal",
                         "BATCH_NOT_FORCED",
                         "a batch is reported as durable without an fsync",
                         "        file.force(false);\n        number++;",
                         "        number++;"),
                 storage(
-                        "Journal",
+                        "journal/Journal",
                         "FORCE_RETRIED",
                         "a failed fsync is retried, and the result of the retry is trusted",
                         "        file.force(false);\n        number++;",
                         "        try {\n            file.force(false);\n        } catch (IOException e) {\n"
                                 + "            file.force(false);\n        }\n        number++;"),
                 storage(
-                                "JournalRecovery",
+                                "journal/JournalRecovery",
                                 "TAIL_READ_THROUGH_THE_CACHE",
                                 "recovery reads the tail of the journal through the page cache",
                                 "disk.openPastCache(segment.name)",
                                 "disk.open(segment.name, false)")
-                        .foundBy("storage.PowerLossTest.what_only_the_page_cache_has_is_not_relied_on"),
+                        .foundBy("storage.PowerLossTest.data_that_exists_only_in_the_page_cache_is_not_recovered"),
                 storage(
-                                "SegmentHeader",
+                                "format/SegmentHeader",
                                 "SEGMENT_HEADER_NOT_FORCED",
                                 "the manifest lists a segment before its header is durable",
                                 "        Writes.all(file, pages, pages.position());\n        file.force(false);",
                                 "        Writes.all(file, pages, pages.position());")
-                        .foundBy("storage.CrashEnumerationTest.rotation_into_a_segment_that_is_made_when_it_is_needed"),
+                        .foundBy(
+                                "storage.directory.CrashEnumerationTest.recovers_from_a_crash_during_rotation_into_a_segment_that_is_created_on_demand"),
                 storage(
-                        "Writes",
+                        "io/Writes",
                         "SHORT_WRITE_TAKEN_FOR_WHOLE",
                         "the remainder of a short write is not written",
                         "left -= count;",
                         "left = 0;"),
                 storage(
-                        "JournalRecovery",
+                        "journal/JournalRecovery",
                         "TORN_TAIL_REFUSED",
                         "a torn tail is treated as corruption",
-                        "LOG.info(\"{}: cut {} bytes at {}: a write that was not finished\", scan.path(), dataEnd - end, end);",
-                        "if (dataEnd != end) {\n                throw Failures.damaged(scan.path(), end, \"the record is not what was written\", null);\n            }"),
+                        "LOG.info(\"{}: truncated {} bytes at {}: an unfinished write\", scan.path(), dataEnd - end, end);",
+                        "if (dataEnd != end) {\n"
+                                + "                throw StorageErrors.damaged(scan.path(), end, \"the record is not what was written\", null);\n"
+                                + "            }"),
                 storage(
-                        "SegmentScan",
+                        "format/SegmentScan",
                         "CRC_NOT_CHECKED",
                         "a record is accepted regardless of its checksum",
                         "if (expected != crc()) {",
                         "if (expected == crc() + 1) {"),
                 storage(
-                        "Journal",
+                        "journal/Journal",
                         "SEGMENT_NOT_NAMED",
                         "a new segment is not added to the manifest",
                         "directory.replaceManifest(directory.manifest().with(spare.segment(), durable));",
                         ""),
                 storage(
-                        "Spares",
+                        "directory/SegmentPreallocator",
                         "SPARE_USED_TWICE",
                         "a preallocated segment is used twice",
                         "return ready.remove();",
                         "return spare;"),
                 storage(
-                        "CopiedFile",
+                        "io/RedundantFile",
                         "RENAME_NOT_SYNCED",
                         "the directory is not synced when the manifest is replaced",
                         "        disk.rename(temporary, name);\n        disk.syncDirectory();",
                         "        disk.rename(temporary, name);"),
                 storage(
-                        "CopiedFile",
+                        "io/RedundantFile",
                         "MANIFEST_NOT_FORCED",
                         "the manifest is replaced by one that is not durable yet",
                         "            file.force(true);\n",
                         ""),
                 storage(
-                        "CopiedFile",
+                        "io/RedundantFile",
                         "MANIFEST_REPLACED_IN_PLACE",
                         "the manifest is rewritten in place instead of being replaced atomically",
                         "String temporary = name + TEMPORARY;",
                         "String temporary = name;"),
                 storage(
-                        "GroupIndex",
+                        "format/GroupIndex",
                         "INDEX_FORGETS_SLOTS",
                         "the journal index covers only the first slot of each block",
                         "slotTo[count - 1] = Math.max(slotTo[count - 1], to);",
@@ -167,10 +170,10 @@ final class OuterMutants {
     /** Bugs that leave corruption undetected. */
     static List<Mutant> damage() {
         return List.of(storage(
-                "JournalRecovery",
+                "journal/JournalRecovery",
                 "ROT_CUT_SILENTLY",
                 "corruption in the durable part of the journal is skipped without being reported",
-                "damage.tell(visitor, marks);",
+                "corruptRange.reportTo(visitor, marks);",
                 ""));
     }
 }

@@ -22,21 +22,21 @@ final class PendingMutants {
                                 "bounds[i] <= to + 2)")
                         .pendingAs(TURNS),
                 storage(
-                                "Chain",
+                                "format/ChainedCrc",
                                 "CRC_WITHOUT_THE_LENGTH",
                                 "the checksum of a record does not cover its length",
                                 ".position(from);",
                                 ".position(from + 4);")
                         .pendingAs(REDUNDANT),
                 storage(
-                                "Chain",
+                                "format/ChainedCrc",
                                 "CRC_NOT_CHAINED",
                                 "the checksum of a record does not depend on the previous record",
                                 ".putInt(32, previous);",
                                 ".putInt(32, 0);")
                         .pendingAs(REDUNDANT),
                 storage(
-                                "Chain",
+                                "format/ChainedCrc",
                                 "CRC_FITS_ANYWHERE",
                                 "the checksum of a record does not depend on its offset",
                                 ".putLong(24, offset)",

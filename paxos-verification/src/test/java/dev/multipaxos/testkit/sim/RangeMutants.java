@@ -9,7 +9,7 @@ import java.util.List;
  */
 final class RangeMutants {
 
-    private static final String MODEL = "testkit.ranges.RangeModelTest.every_history_keeps_the_promises";
+    private static final String MODEL = "testkit.ranges.RangeModelTest.every_history_satisfies_the_guarantees";
     private static final String STEPS = "ranges.machine.TransferStepsTest.";
 
     private RangeMutants() {}
@@ -48,10 +48,10 @@ final class RangeMutants {
                         "machine/Commits",
                         "WRITE_PASSES_A_HELD_READ",
                         "a key that is held for reading is written",
-                        "state.holds.reader(key);",
+                        "state.preparedTransactions.reader(key);",
                         "null;"),
                 of(
-                        "machine/Holds",
+                        "machine/PreparedTransactions",
                         "WRITE_PASSES_A_HELD_SPAN",
                         "a key in a span that is held for reading is written",
                         "spans.add(Span.of(read.getKeys()));",
@@ -66,7 +66,7 @@ final class RangeMutants {
                         "machine/Commits",
                         "FINISH_DOES_NOT_RAISE_CLOCK",
                         "keys are released while the range's clock is below their versions",
-                        "state.hear(decision.getTimestamp());",
+                        "state.advanceClock(decision.getTimestamp());",
                         ""),
                 of(
                         "machine/Commits",
@@ -87,7 +87,7 @@ final class RangeMutants {
                         "state.clock > holder.getEnd()",
                         "true"),
                 of(
-                        "client/Settlement",
+                        "client/TransactionResolver",
                         "FORGOTTEN_TOO_EARLY",
                         "a commit decision is forgotten before all participants have finished the commit",
                         "commit.getTimestamp())",
@@ -114,7 +114,7 @@ final class RangeMutants {
                         "machine/RangeState",
                         "HELD_LOST_IN_SNAPSHOT",
                         "a snapshot forgets the prepared transactions",
-                        "state.holds.add(Messages.next(in, Held.parser()));",
+                        "state.preparedTransactions.add(Messages.next(in, Held.parser()));",
                         "Messages.next(in, Held.parser());"),
                 of(
                         "machine/RangeState",
@@ -123,7 +123,7 @@ final class RangeMutants {
                         "state.decided.put(decision.getTransaction(), decision);",
                         ""),
                 of(
-                        "upkeep/Keeper",
+                        "upkeep/RangeMaintainer",
                         "DEAD_CLIENT_HOLDS_FOR_EVER",
                         "the clock of an idle coordinator is never advanced",
                         "resolve(range, holder, true)",
@@ -139,7 +139,7 @@ final class RangeMutants {
                                         + " ranges too far",
                                 "tripNanos <= usualNanos",
                                 "true")
-                        .foundBy("ranges.client.TimeTest.the_time_of_a_slow_answer_is_asked_for_again"),
+                        .foundBy("ranges.client.TimeTest.the_time_is_requested_again_after_a_slow_response"),
                 of(
                         "client/RangeClient",
                         "GET_PASSES_A_HELD_WRITE",
@@ -159,25 +159,26 @@ final class RangeMutants {
                         "writer.getTimestamp() <= at || ",
                         ""),
                 of(
-                        "client/Sight",
+                        "client/SnapshotRead",
                         "VIEW_MISSES_OWN_WRITES",
                         "a view may be older than the data that its client has already seen",
                         "long seen = client.caller.seen();",
                         "long seen = 0;"),
                 of(
-                        "client/Work",
+                        "client/ClientTransaction",
                         "COMMIT_WAIT_SKIPPED",
                         "a commit is acknowledged before its timestamp is in the past",
                         "if (newest == 0) {",
                         "if (true) {"),
                 of(
-                                "client/Sight",
+                                "client/SnapshotRead",
                                 "VIEW_TELLS_THE_FUTURE",
                                 "a view returns before the timestamps of the versions that it read are in"
                                         + " the past",
                                 "ageMicros == 0 && newest > 0",
                                 "false")
-                        .foundBy("ranges.client.TimeTest.a_view_ends_when_what_it_has_seen_is_surely_past"),
+                        .foundBy(
+                                "ranges.client.TimeTest.a_view_ends_only_after_the_timestamps_it_has_read_are_certainly_in_the_past"),
                 of(
                         "client/Cache",
                         "CACHE_KEEPS_WHAT_HAS_CHANGED",
@@ -198,7 +199,7 @@ final class RangeMutants {
                         "machine/TransferSteps",
                         "CLOCK_NOT_HANDED_OVER",
                         "the receiving range's clock may be below that of the sending range",
-                        "state.hear(giversClock);",
+                        "state.advanceClock(giversClock);",
                         ""),
                 of(
                         "machine/TransferSteps",
@@ -207,12 +208,13 @@ final class RangeMutants {
                         "state.span = state.span.below(given(state).start());",
                         ""),
                 of(
-                                "upkeep/Keeper",
+                                "upkeep/RangeMaintainer",
                                 "REMOVED_WITH_A_COMMIT",
                                 "an emptied range is removed before its commits are finished",
                                 "getDecisionsCount() > 0",
                                 "getDecisionsCount() < 0")
-                        .foundBy("ranges.upkeep.KeeperTest.an_emptied_range_stays_until_its_commits_are_finished"),
+                        .foundBy(
+                                "ranges.upkeep.RangeMaintainerTest.an_emptied_range_stays_until_its_commits_are_finished"),
                 of(
                                 "machine/Versions",
                                 "DELETED_KEY_RETURNS",
@@ -226,6 +228,6 @@ final class RangeMutants {
                                 "a removed range whose group was created again receives keys",
                                 "taking.getToken() == step.getToken()",
                                 "true")
-                        .foundBy(STEPS + "a_group_that_a_late_driver_has_created_again_gets_no_keys"));
+                        .foundBy(STEPS + "a_group_recreated_by_a_late_driver_receives_no_keys"));
     }
 }

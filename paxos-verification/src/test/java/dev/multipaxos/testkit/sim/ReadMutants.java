@@ -20,37 +20,39 @@ final class ReadMutants {
                                 "answered | seat, Math.max(upTo, seen), ticks",
                                 "answered | seat, upTo, ticks")
                         .foundBy("core.QuorumReadsTest"
-                                + ".a_read_waits_for_what_a_member_has_accepted_and_runs_behind_it"),
+                                + ".a_read_waits_until_the_slots_that_a_member_has_accepted_are_executed"),
                 core(
                                 "QuorumReads",
                                 "ASKS_FORMER_MEMBERS",
                                 "a quorum read accepts responses from a configuration that is no longer in" + " effect",
                                 "members.of(round.upTo() + 1).equals(round.asked())",
                                 "round.isAnswered()")
-                        .foundBy("core.QuorumReadsTest"
-                                + ".members_that_do_not_decide_about_the_slot_behind_their_answer_are_not_enough"),
+                        .foundBy(
+                                "core.QuorumReadsTest"
+                                        + ".a_read_needs_a_quorum_of_the_configuration_that_governs_the_slot_after_the_reported_one"),
                 core(
                                 "QuorumReads",
                                 "ANSWERS_WITH_LOST_VOTES",
                                 "a member whose disk has lost votes still responds to a quorum read",
                                 "if (knowsAll()) {\n            effects.send(from",
-                                "if (question != null) {\n            effects.send(from")
-                        .foundBy("core.QuorumReadsTest.a_member_that_has_lost_votes_does_not_answer"),
+                                "if (request != null) {\n" + "            effects.send(from")
+                        .foundBy("core.QuorumReadsTest.a_member_that_has_lost_votes_does_not_respond"),
                 core(
                                 "QuorumReads",
                                 "QUESTIONS_NUMBERED_ANEW",
                                 "a response to a request from before a restart is accepted for a new" + " request",
                                 "Math.max(begun + 1, reads.get(reads.size() - 1))",
                                 "begun + 1")
-                        .foundBy("core.QuorumReadsTest.an_answer_to_an_earlier_life_counts_for_nothing"),
+                        .foundBy("core.QuorumReadsTest.a_response_to_a_request_from_before_a_restart_is_ignored"),
                 runtime(
-                                "calls/Confirmed",
+                                "calls/LastReadIndex",
                                 "AGE_SINCE_THE_ANSWER",
                                 "the age of a state is measured from the receipt of its confirmation"
                                         + " instead of from the request",
                                 "askedNanos = whenAskedNanos;",
                                 "askedNanos = nanoTime.getAsLong();")
-                        .foundBy("runtime.calls.ConfirmedTest.a_state_is_as_old_as_the_question_for_it"),
+                        .foundBy(
+                                "runtime.calls.LastReadIndexTest.the_age_of_a_read_index_counts_from_the_time_of_its_request"),
                 runtime(
                                 "calls/PendingReads",
                                 "BOOKMARK_PASSED_OVER",
@@ -58,6 +60,6 @@ final class ReadMutants {
                                 "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayAnswer);",
                                 "apply.read(slot, read, mayAnswer);")
                         .foundBy("testkit.FreshnessTest"
-                                + ".a_bookmark_that_no_member_has_reached_is_named_with_how_far_this_one_is"));
+                                + ".a_read_after_an_unreached_bookmark_fails_and_reports_both_slots"));
     }
 }

@@ -17,8 +17,8 @@ final class RuntimeMutants {
                 "LOOP_FORCES_LATE",
                 "an event loop that syncs the journal itself releases messages before the fsync, even if"
                         + " the fsync fails",
-                "host.handOver();\n            if (writeOnLoop()) {",
-                "host.durable(ticket);\n            if (writeOnLoop()) {"));
+                "context.handOver();\n" + "            if (writeOnLoop()) {",
+                "context.durable(ticket);\n" + "            if (writeOnLoop()) {"));
     }
 
     /** Bugs in sessions, log time and the order of execution. */
@@ -118,7 +118,7 @@ final class RuntimeMutants {
                                 + " dev.multipaxos.wire.Commands.forEach(chosen.commands(), each -> backwards.add(0, each));"
                                 + " return new CommandReader(dev.multipaxos.wire.Commands.encode(backwards));"),
                 runtime(
-                        "loop/StampClock",
+                        "loop/LogClock",
                         "STAMP_NOT_HELD_BACK",
                         "log time follows a wall clock that jumps ahead",
                         "Math.min(wall, time + NEAR_MILLIS)",
@@ -129,7 +129,8 @@ final class RuntimeMutants {
                                 "a new leader counts the time without a leader towards the session timeout",
                                 "if (!ids.isEmpty()) {",
                                 "if (ids.size() < 0) {")
-                        .foundBy("runtime.calls.SessionGraceTest.one_batch_covers_an_outage_of_any_length"),
+                        .foundBy(
+                                "runtime.calls.SessionGraceTest.one_batch_renews_the_sessions_after_an_outage_of_any_length"),
                 runtime(
                                 "session/Sessions",
                                 "DEAD_SESSION_RENEWED_AT_EVERY_ELECTION",
@@ -137,7 +138,7 @@ final class RuntimeMutants {
                                 "session.silentMillis + (logTimeMillis",
                                 "(logTimeMillis")
                         .foundBy(
-                                "runtime.calls.SessionGraceTest.repeated_outages_end_a_session_after_a_timeout_of_available_time"));
+                                "runtime.calls.SessionGraceTest.a_session_expires_across_repeated_outages_once_the_uptime_adds_up_to_its_timeout"));
     }
 
     /** Bugs that give a caller a wrong response or no response. */
@@ -148,7 +149,10 @@ final class RuntimeMutants {
                         "RETRIED_UNDER_A_NEW_NUMBER",
                         "a retried command gets a new sequence number",
                         "            long floor = Math.min(",
-                        "            if (call.submissions() > 0 && session.hasRoom()) {\n                call.numbered(session.id(), session.next());\n                session.add(call);\n            }\n            long floor = Math.min("),
+                        "            if (call.submissions() > 0 && session.hasCapacity()) {\n"
+                                + "                call.numbered(session.id(), session.next());\n"
+                                + "                session.add(call);\n" + "            }\n"
+                                + "            long floor = Math.min("),
                 session(
                         "ClientSession",
                         "ANSWER_TO_ANOTHER_CALL",
@@ -184,7 +188,9 @@ final class RuntimeMutants {
                         "REFUSED_AND_PROPOSED",
                         "a forward is rejected although its commands have been proposed",
                         "public void proposed(int proposedBytes) {}",
-                        "public void proposed(int proposedBytes) {\n            outbox.send(from, new Edge.ForwardRefused(id, false, 0));\n        }"),
+                        "public void proposed(int proposedBytes) {\n"
+                                + "            outbox.send(from, new ControlMessage.ForwardRefused(id, false, 0));\n"
+                                + "        }"),
                 runtime(
                         "calls/ProposeCall",
                         "OWN_CALL_NEVER_LEFT",
@@ -202,8 +208,10 @@ final class RuntimeMutants {
                         "calls/ClientService",
                         "OVERLOADED_AND_PROPOSED",
                         "a client's commands are rejected for overload but still proposed",
-                        "            send(client, results);\n            return;\n        }\n        Pieces",
-                        "            send(client, results);\n            commands.rewind();\n        }\n        Pieces"),
+                        "            send(client, results);\n" + "            return;\n" + "        }\n"
+                                + "        BatchSplitter",
+                        "            send(client, results);\n" + "            commands.rewind();\n" + "        }\n"
+                                + "        BatchSplitter"),
                 runtime(
                         "calls/ClientQueries",
                         "CLIENTS_READ_WHAT_IS_THERE",
@@ -244,7 +252,7 @@ final class RuntimeMutants {
                         "calls/PendingReads",
                         "READS_LOST_WITH_THEIR_LEADER",
                         "reads that should be sent to a new leader are dropped",
-                        "                each.remove();\n                waiting.addAll(question.reads());",
+                        "                each.remove();\n" + "                waiting.addAll(readIndexRound.reads());",
                         "                each.remove();"));
     }
 }

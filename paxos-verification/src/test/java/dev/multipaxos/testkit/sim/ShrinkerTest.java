@@ -49,7 +49,7 @@ class ShrinkerTest {
 
         Violation smallest = new Shrinker(
                         run -> run.config().commandsMax() < 10
-                                ? violation(run, 50, "validity: nobody asked")
+                                ? violation(run, 50, "validity: no client submitted the command")
                                 : violation(run, run.config().without().isEmpty() ? 100 : 101, "agreement: slot 5"),
                         found,
                         line -> {})

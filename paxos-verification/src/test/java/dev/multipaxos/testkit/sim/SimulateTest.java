@@ -46,7 +46,7 @@ class SimulateTest {
     @Test
     void a_seed_is_replayed_with_the_given_configuration() {
         assertThat(command("--seed", "1", "--events", "1000", "--config", "nodes=3,faults=none"))
-                .startsWith("0: seed=1 config=nodes=3,faults=none events=1000 drew Swarm[")
+                .startsWith("0: seed=1 config=nodes=3,faults=none events=1000 selected Swarm[")
                 .contains("Result[seed=1");
     }
 
@@ -70,11 +70,11 @@ class SimulateTest {
         assertThat(command("--threads", "0")).startsWith("2: ").contains("--threads must be at least 1");
         assertThat(command("--time", "60")).startsWith("2: ").contains("such as 60s");
         assertThat(command("--what", "60")).startsWith("2: ").contains("'--what'");
-        assertThat(command("--trace")).startsWith("2: ").contains("name it with --seed");
+        assertThat(command("--trace")).startsWith("2: ").contains("--trace and --diagram require --seed");
         assertThat(command("--seed", "1", "--seeds", "2")).startsWith("2: ").contains("--seed replays one");
         assertThat(command("--config", "faults=RAIN"))
                 .startsWith("2: ")
-                .contains("no fault is named 'RAIN'; there are LOSS DUPLICATION");
+                .contains("no fault is named 'RAIN'; the faults are LOSS DUPLICATION");
         assertThat(command("--help"))
                 .startsWith("0: ")
                 .contains("--config=TEXT")

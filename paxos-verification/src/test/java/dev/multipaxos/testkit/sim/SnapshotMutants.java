@@ -52,8 +52,7 @@ final class SnapshotMutants {
                                 "log time is not restored from a snapshot",
                                 "byLastUse::add);\n        logTimeMillis = header.logTimeMillis();",
                                 "byLastUse::add);")
-                        .foundBy(
-                                "runtime.session.SessionTableTest.a_restored_table_behaves_as_the_one_that_was_captured"),
+                        .foundBy("runtime.session.SessionTableTest.a_restored_table_behaves_like_the_original"),
                 runtime(
                                 "execution/Applier",
                                 "SNAPSHOT_OF_A_LATER_SLOT",
@@ -61,35 +60,36 @@ final class SnapshotMutants {
                                 "captured = snapshots.execution().capture(executed);",
                                 "captured = snapshots.execution().capture(executed + 1);")
                         .foundBy(
-                                "runtime.ApplierTest.what_was_captured_is_written_while_others_are_executed_and_a_full_disk_costs_the_attempt"),
+                                "runtime.ApplierTest.execution_continues_while_a_snapshot_is_written_and_a_full_disk_fails_only_that_snapshot"),
                 runtime(
                                 "execution/SnapshotRestorer",
                                 "SNAPSHOT_NOT_VERIFIED",
                                 "the state machine restores a snapshot whose integrity has not been" + " verified",
                                 "            SnapshotStore.verify(reader);\n            SnapshotInput",
                                 "            SnapshotInput")
-                        .foundBy("runtime.ApplierTest.a_damaged_snapshot_is_not_restored_and_changes_nothing"),
+                        .foundBy(
+                                "runtime.ApplierTest.a_corrupt_snapshot_is_not_restored_and_leaves_the_state_unchanged"),
                 storage(
-                                "SnapshotLayout",
+                                "format/SnapshotLayout",
                                 "CHUNK_CRC_NOT_CHECKED",
                                 "the checksums of snapshot chunks are not checked",
                                 "&& chunk.getInt(stored) == crc(number, chunk, stored);",
                                 "&& chunk.getInt(stored) != crc(number, chunk, stored) + 1;")
-                        .foundBy("storage.SnapshotRotTest.a_bit_that_is_flipped_anywhere"),
+                        .foundBy("storage.format.SnapshotRotTest.a_flipped_bit_at_any_offset_is_detected"),
                 storage(
-                                "SnapshotWriter",
+                                "snapshot/SnapshotWriter",
                                 "SNAPSHOT_NOT_FORCED",
                                 "a snapshot file is renamed before its contents are durable",
                                 "            file.force(true);\n            file.close();",
                                 "            file.close();")
-                        .foundBy("storage.SnapshotCrashTest.small_snapshots_replace_each_other"),
+                        .foundBy("storage.SnapshotCrashTest.replacing_small_snapshots_is_crash_safe"),
                 storage(
-                                "FileSnapshots",
+                                "snapshot/FileSnapshots",
                                 "SNAPSHOT_NAME_NOT_SYNCED",
                                 "a snapshot is committed before its file name is durable",
                                 "            disk.syncDirectory();\n        } catch (IOException e) {\n            delete(name);",
                                 "            disk.list();\n        } catch (IOException e) {\n            delete(name);")
-                        .foundBy("storage.SnapshotCrashTest.small_snapshots_replace_each_other"));
+                        .foundBy("storage.SnapshotCrashTest.replacing_small_snapshots_is_crash_safe"));
     }
 
     /** Bugs that lose state when the journal is truncated. */
@@ -99,35 +99,35 @@ final class SnapshotMutants {
                                 "journal/JournalWriter",
                                 "PROMISE_NOT_RESTATED",
                                 "journal truncation loses the promised ballot",
-                                "            restate(standing.promise());\n",
+                                "            restate(journalMetadata.promise());\n",
                                 "")
                         .foundBy(
-                                "runtime.journal.JournalWriterTest.what_touches_no_slot_is_said_again_above_the_durable_end_before_the_journal_goes"),
+                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
                 runtime(
                                 "journal/JournalWriter",
                                 "INSTALL_NOT_RESTATED",
                                 "journal truncation loses the record of an installed snapshot",
-                                "            restate(standing.snapshot());\n",
+                                "            restate(journalMetadata.snapshot());\n",
                                 "")
                         .foundBy(
-                                "runtime.journal.JournalWriterTest.what_touches_no_slot_is_said_again_above_the_durable_end_before_the_journal_goes"),
+                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
                 runtime(
                                 "journal/JournalWriter",
                                 "MARK_NOT_RESTATED",
                                 "journal truncation loses the record of the chosen prefix",
-                                "            restate(standing.mark());\n",
+                                "            restate(journalMetadata.mark());\n",
                                 "")
                         .foundBy(
-                                "runtime.journal.JournalWriterTest.what_touches_no_slot_is_said_again_above_the_durable_end_before_the_journal_goes"),
+                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
                 runtime(
                                 "journal/JournalWriter",
                                 "PINS_NOT_RESTATED",
                                 "journal truncation loses the peers' storage ids and the record that this"
                                         + " storage may vote",
-                                "for (RuntimeRecord record : standing.notes()) {",
+                                "for (RuntimeRecord record : journalMetadata.notes()) {",
                                 "for (RuntimeRecord record : List.<RuntimeRecord>of()) {")
                         .foundBy(
-                                "runtime.journal.JournalWriterTest.what_touches_no_slot_is_said_again_above_the_durable_end_before_the_journal_goes"),
+                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
                 runtime(
                                 "journal/JournalWriter",
                                 "RESTATED_WHERE_IT_GOES",
@@ -136,7 +136,7 @@ final class SnapshotMutants {
                                 "restatedFrom = storage.durablePosition();",
                                 "restatedFrom = 0;")
                         .foundBy(
-                                "runtime.journal.JournalWriterTest.what_touches_no_slot_is_said_again_above_the_durable_end_before_the_journal_goes"),
+                                "runtime.journal.JournalWriterTest.journal_metadata_is_appended_again_after_the_durable_end_before_a_trim"),
                 runtime(
                                 "snapshot/JournalTrim",
                                 "TRIM_UNDER_A_TRANSFER",
@@ -146,13 +146,12 @@ final class SnapshotMutants {
                                 "Long.MAX_VALUE)")
                         .pendingAs("who lacks what follows its snapshot gets another one: no check counts how often"),
                 storage(
-                                "Trimmer",
+                                "journal/Trimmer",
                                 "TRIM_NOT_IN_THE_MANIFEST",
                                 "segments are deleted while the manifest still lists them",
                                 "        directory.replaceManifest(now.without(count, start, points, durable));\n",
                                 "")
-                        .foundBy(
-                                "storage.TrimTest.a_manifest_that_cannot_be_written_fails_the_storage_and_nothing_is_deleted"));
+                        .foundBy("storage.TrimTest.a_failed_manifest_write_fails_the_storage_and_deletes_no_segment"));
     }
 
     /** Bugs in installing a snapshot from another member. */
@@ -162,9 +161,10 @@ final class SnapshotMutants {
                                 "Replay",
                                 "SNAPSHOT_TAKES_PROMISE",
                                 "installing a snapshot resets the promised ballot",
-                                "excused = Math.max(excused, snapshot.slot());",
-                                "excused = Math.max(excused, snapshot.slot());\n            promised = Ballot.ZERO;")
-                        .foundBy("core.ReplayTest.a_snapshot_that_was_installed_leaves_what_was_promised_as_it_was"),
+                                "snapshotCovered = Math.max(snapshotCovered, snapshot.slot());",
+                                "snapshotCovered = Math.max(snapshotCovered, snapshot.slot());\n"
+                                        + "            promised = Ballot.ZERO;")
+                        .foundBy("core.ReplayTest.an_installed_snapshot_does_not_change_the_promised_ballot"),
                 core(
                                 "Replay",
                                 "VOTE_BELOW_AN_INSTALL_EXECUTED",
@@ -173,7 +173,7 @@ final class SnapshotMutants {
                                 "            forgetVotesUpTo(snapshot.slot());\n",
                                 "")
                         .foundBy(
-                                "core.ReplayTest.a_vote_from_before_a_snapshot_was_installed_is_not_executed_in_its_place"),
+                                "core.ReplayTest.a_stale_vote_is_not_executed_when_the_snapshot_that_superseded_it_is_lost"),
                 core(
                                 "Replica",
                                 "LEADS_ON_OVER_AN_INSTALL",
@@ -182,14 +182,14 @@ final class SnapshotMutants {
                                 "if (proposer.hasProposedUpTo(upTo)) {",
                                 "if (upTo < 0) {")
                         .foundBy(
-                                "core.InstalledTest.a_leader_that_proposed_what_a_snapshot_hides_steps_down_and_says_no_more_at_that_ballot"),
+                                "core.InstalledTest.a_leader_steps_down_and_abandons_its_ballot_if_a_snapshot_covers_its_own_proposal"),
                 core(
                                 "Learner",
                                 "INSTALL_NOT_RECORDED",
                                 "the installation of a snapshot is not recorded in the journal",
                                 "effects.append(new Record.Installed(slot));",
                                 "")
-                        .foundBy("core.InstalledTest.a_follower_goes_on_behind_the_end_of_a_snapshot"),
+                        .foundBy("core.InstalledTest.a_follower_continues_after_the_last_slot_of_the_snapshot"),
                 core(
                                 "ReplicatedLog",
                                 "INSTALL_DROPS_VOTES_ABOVE",
@@ -197,45 +197,47 @@ final class SnapshotMutants {
                                 "held <= Math.min(slot, top); held++) {",
                                 "held <= (slot > base + 1 ? top : Math.min(slot, top)); held++) {")
                         .foundBy(
-                                "core.InstalledTest.what_was_accepted_above_stays_and_the_prefix_goes_on_over_what_was_chosen_there"),
+                                "core.InstalledTest.votes_after_the_snapshot_are_kept_and_the_prefix_extends_over_chosen_slots"),
                 runtime(
                                 "execution/Applier",
                                 "INSTALLED_TOLD_TOO_LATE",
                                 "the event loop sees the executed slot of a snapshot before it is notified"
                                         + " of the installation",
-                                "mailbox.add(new Installed(restored)); // before the number shows it: see EventLoop.turn",
+                                "mailbox.add(new Installed(restored)); // before the slot is published: see EventLoop.turn",
                                 "taken.add(apply -> apply.mailbox.add(new Installed(restored)));")
-                        .foundBy("runtime.ApplierTest.the_loop_hears_of_a_snapshot_before_it_sees_its_slot"),
+                        .foundBy(
+                                "runtime.ApplierTest.the_loop_is_notified_of_an_installed_snapshot_before_it_sees_the_new_executed_slot"),
                 runtime(
                                 "execution/Applier",
                                 "SKIPPED_AND_NOT_EXECUTED",
                                 "a call that may have been executed in a skipped slot is reported as not" + " executed",
-                                "        awaiting.skipped(); // before any command is executed behind it\n",
+                                "        completionSink.skipped(); // before any command after the snapshot is executed\n",
                                 "")
                         .foundBy(
-                                "runtime.ApplierTest.a_call_that_is_open_while_slots_are_skipped_may_have_been_executed_in_them"),
+                                "runtime.ApplierTest.a_pending_call_is_marked_as_possibly_executed_when_a_snapshot_skips_slots"),
                 runtime(
                                 "execution/Applier",
                                 "INSTALL_BELOW_SLOT_OUT",
                                 "the state machine restores a snapshot that is older than its current state",
                                 "if (id.slot() <= executed && !isKept) {",
                                 "if (id.slot() <= 0) {")
-                        .foundBy("runtime.ApplierTest.a_snapshot_below_what_is_executed_is_not_restored"),
+                        .foundBy(
+                                "runtime.ApplierTest.a_snapshot_that_is_not_ahead_of_the_executed_slot_is_not_restored"),
                 runtime(
                                 "snapshot/SnapshotReceiver",
                                 "ANOTHER_SNAPSHOT_RECEIVED",
                                 "a received snapshot is kept although its checksum differs from the offered" + " one",
-                                "if (!now.isRight()) {",
+                                "if (!now.hasValidChecksum()) {",
                                 "if (!now.isWhole()) {")
                         .foundBy(
-                                "runtime.snapshot.SnapshotTransferTest.what_is_not_what_was_offered_is_dropped_and_not_taken_again"),
+                                "runtime.snapshot.SnapshotTransferTest.a_snapshot_that_fails_its_checksum_is_dropped_and_not_fetched_again"),
                 runtime(
-                                "snapshot/Incoming",
+                                "snapshot/IncomingSnapshot",
                                 "PARTS_OF_TWO_SNAPSHOTS",
                                 "parts of different snapshots are combined",
                                 "if (sender != from || !part.id().equals(name) || part.offset()",
                                 "if (sender != from || part.offset()")
                         .foundBy(
-                                "runtime.snapshot.SnapshotTransferTest.parts_of_another_snapshot_or_of_nobody_who_was_asked_are_ignored"));
+                                "runtime.snapshot.SnapshotTransferTest.parts_with_the_wrong_sender_offset_or_snapshot_are_ignored"));
     }
 }
