@@ -96,7 +96,7 @@ class ApplicationMistakesTest {
         execute(execution, command(1, "null"), command(2, "fine"));
         assertThat(completions.subList(0, 2)).isEqualTo(completions.subList(2, 4));
         assertThat(completions.get(0))
-                .startsWith(Status.QUERY_FAILED + " the command was executed, but apply answered null");
+                .startsWith(Status.QUERY_FAILED + " the command was executed, but apply returned null");
         assertThat(machine.applied).isEqualTo(2);
     }
 
@@ -128,7 +128,7 @@ class ApplicationMistakesTest {
     void an_exception_from_apply_stops_the_node_with_advice_for_the_operator() {
         assertThatThrownBy(() -> execute(execution, command(1, "throw")))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContainingAll("apply threw at slot 2", "command 1", "not today", "start them again")
+                .hasMessageContainingAll("apply threw at slot 2", "command 1", "not today", "restart them")
                 .hasRootCauseMessage("not today");
     }
 
@@ -147,7 +147,7 @@ class ApplicationMistakesTest {
     void a_missing_class_in_apply_is_reported_as_a_possibly_replaced_jar() {
         assertThatThrownBy(() -> execute(execution, command(1, "replaced")))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContainingAll("apply threw at slot 2", REPLACED, "start the member again from a whole one")
+                .hasMessageContainingAll("apply threw at slot 2", REPLACED, "restart the member from a complete jar")
                 .hasCauseInstanceOf(NoClassDefFoundError.class);
     }
 

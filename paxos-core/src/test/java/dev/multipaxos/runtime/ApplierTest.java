@@ -345,7 +345,7 @@ class ApplierTest {
 
         assertThatThrownBy(() -> new SnapshotRestorer(store, another, execution).restore(id))
                 .isInstanceOf(StorageException.class)
-                .hasMessageContaining("founded");
+                .hasMessageContaining("bootstrapped");
         assertThat(echo.applied).isEqualTo(Bytes.EMPTY);
     }
 

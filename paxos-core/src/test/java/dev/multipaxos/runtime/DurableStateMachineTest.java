@@ -289,7 +289,7 @@ class DurableStateMachineTest {
         assertThat(again.levels().now()).isEqualTo(raised);
         assertThatThrownBy(() -> execution(new FileCounter(file, 1), 1).open())
                 .hasMessageContaining("node 1 runs version 1 of the application")
-                .hasMessageContaining("The state machine's own store says so");
+                .hasMessageContaining("The state machine's own store requires this");
     }
 
     private static Execution<Bytes, Bytes> execution(FileCounter counter, int version) {
@@ -313,7 +313,7 @@ class DurableStateMachineTest {
 
         assertThatThrownBy(() -> execution(new FileCounter(directory.resolve("one"), 1), new Sessions(RULES))
                         .open())
-                .hasMessageContaining("an entry that is none");
+                .hasMessageContaining("an invalid entry");
     }
 
     /** The event loop checks this before it requests a snapshot for a repair. */

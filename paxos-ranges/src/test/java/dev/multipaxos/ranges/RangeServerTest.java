@@ -199,7 +199,7 @@ class RangeServerTest {
                 .transport(NettyTransport.tcp())
                 .limits(Limits.defaults().withBatchBytes(64 << 10).withValueBytes(128 << 10)));
         assertThatThrownBy(builder::start).hasMessageContainingAll("valueBytes 131072", "at least 1048576");
-        assertThatIllegalStateException().isThrownBy(builder::start).withMessageContaining("make new ones");
+        assertThatIllegalStateException().isThrownBy(builder::start).withMessageContaining("create new builders");
     }
 
     @Test

@@ -231,7 +231,7 @@ class RangesTest {
                     table.put("a", 1L);
                     return true;
                 }))
-                .withMessageContaining("no part of the transaction");
+                .withMessageContaining("bypass the enclosing transaction");
         assertThatIllegalStateException().isThrownBy(() -> ranges.transact(tx -> table.get("a")));
         assertThatIllegalStateException()
                 .isThrownBy(() -> ranges.transact(tx -> ranges.view(view -> view.get(table, "a"))));
@@ -244,7 +244,7 @@ class RangesTest {
         for (String name : List.of("", " a", "a\n", "\ufeffa", "a\0b", "x".repeat(256))) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> servers.numbers(name))
-                    .withMessageContaining("name of");
+                    .withMessageContaining("table name");
         }
         Thread.currentThread().interrupt();
         assertThatThrownBy(() -> table.put("a", 1L)).isInstanceOf(PaxosException.Unavailable.class);

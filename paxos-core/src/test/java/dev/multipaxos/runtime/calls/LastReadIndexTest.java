@@ -29,7 +29,7 @@ class LastReadIndexTest {
     @Test
     void a_state_that_was_never_confirmed_is_too_old_for_any_bound() {
         assertThat(lastReadIndex.isYounger(Long.MAX_VALUE)).isFalse();
-        assertThat(lastReadIndex.tooOld(5)).contains("never confirmed since its start");
+        assertThat(lastReadIndex.tooOld(5)).contains("has not been confirmed since it started");
     }
 
     @Test

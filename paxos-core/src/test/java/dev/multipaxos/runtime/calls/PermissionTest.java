@@ -13,9 +13,10 @@ class PermissionTest {
         Caller billing = new Caller("billing", (client, action) -> client.equals("billing") && action == Action.READ);
         assertThat(Permission.refusal(billing, Action.READ)).isNull();
         assertThat(Permission.refusal(billing, Action.PROPOSE))
-                .isEqualTo("client billing may not propose commands, says the authorizer of this member");
+                .isEqualTo("client billing may not propose commands: denied by the authorizer of this member");
         assertThat(Permission.refusal(new Caller("", billing.authorizer()), Action.CHANGE_MEMBERS))
-                .isEqualTo("a client without a name may not change the members, says the authorizer of this member");
+                .isEqualTo(
+                        "a client without a name may not change the members: denied by the authorizer of this member");
     }
 
     @Test
@@ -25,7 +26,7 @@ class PermissionTest {
             throw new IllegalStateException("x".repeat(10_000));
         });
         assertThat(Permission.refusal(anybody, Action.READ))
-                .startsWith("the authorizer of this member fails over client billing: ")
+                .startsWith("the authorizer of this member failed for client billing: ")
                 .hasSize(500);
         assertThat(Thread.interrupted())
                 .as("the interrupt flag that the authorizer set")

@@ -113,7 +113,7 @@ class DivergenceDetectorTest {
                 .isEmpty();
         other(4, 20, 7);
         assertThat(reports).hasSize(1);
-        assertThat(reports.get(0)).contains("nodes [1, 2] came to 6, [3, 4] came to 7", "No majority agrees");
+        assertThat(reports.get(0)).contains("nodes [1, 2] computed 6, [3, 4] computed 7", "No majority agrees");
         assertThat(stops).isEmpty();
     }
 
@@ -231,8 +231,8 @@ class DivergenceDetectorTest {
         other(3, 10, 6);
         divergenceDetector.onDigest(4, new CopyDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty()), nowNanos);
         assertThat(reports.get(0))
-                .contains("members differ in the answers of slots 1 to 10")
-                .contains("The first other answer is that to one of the commands in slots 1 to 10");
+                .contains("members differ in the results of slots 1 to 10")
+                .contains("The first differing result is that of one of the commands in slots 1 to 10");
     }
 
     @Test
@@ -245,8 +245,8 @@ class DivergenceDetectorTest {
         }
         assertThat(stops).hasSize(1);
         assertThat(stops.get(0))
-                .hasMessageContaining("the state behind slot 20: nodes [1] came to 14, [2, 3, 4] came to a")
-                .hasMessageNotContaining("other answer");
+                .hasMessageContaining("the state after slot 20: nodes [1] computed 14, [2, 3, 4] computed a")
+                .hasMessageNotContaining("differing result");
     }
 
     private static IntervalDigest withState(long upTo, long state) {

@@ -23,12 +23,11 @@ class ClusterFeatureLevelsTest {
     void a_node_that_does_not_support_the_new_levels_fails_and_names_each_requirement() {
         assertThatThrownBy(() -> levels.raise(10, new FeatureLevels(2, 8, 4 << 20, 8 << 20).encode()))
                 .hasMessageContaining(
-                        "node 4 runs version 7 of the application, and the cluster has gone on to version 8")
-                .hasMessageContaining("knows level 1, and the cluster has gone on to level 2")
-                .hasMessageContaining("Limits.valueBytes 3145728, and the cluster has gone on to 4194304")
-                .hasMessageContaining(
-                        "Limits.frameBytes as the cluster was founded, and the cluster has gone on to 8388608")
-                .hasMessageContaining("Slot 10 of the log says so");
+                        "node 4 runs version 7 of the application, but the cluster has moved to version 8")
+                .hasMessageContaining("supports level 1, but the cluster has moved to level 2")
+                .hasMessageContaining("Limits.valueBytes 3145728, but the cluster has moved to 4194304")
+                .hasMessageContaining("Limits.frameBytes as set at bootstrap, but the cluster has moved to 8388608")
+                .hasMessageContaining("Slot 10 of the log requires this");
         assertThat(levels.now()).isEqualTo(FeatureLevels.NONE);
     }
 

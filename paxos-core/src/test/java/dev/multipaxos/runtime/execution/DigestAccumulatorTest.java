@@ -134,7 +134,7 @@ class DigestAccumulatorTest {
                     assertThat(named).isEqualTo("command " + (100 + other) + " of session ab in slot " + (other + 1));
                 } else {
                     assertThat(named).matches("one of the \\d\\d? commands .*");
-                    long first = number(named, "behind command (\\d+) .*");
+                    long first = number(named, "after command (\\d+) .*");
                     long last = number(named, ".* up to command (\\d+) .*");
                     assertThat(100L + other)
                             .isGreaterThan(first)

@@ -233,7 +233,7 @@ class RestoredStateTest {
         store.fails = true;
         assertThatThrownBy(() -> restorer.restore(id))
                 .hasMessageContaining("java.io.IOException: no such field. Either it does not read")
-                .hasMessageContaining("The next start does without this snapshot");
+                .hasMessageContaining("The next start skips this snapshot");
         assertThat(verifyingStore.events).containsExactly("dismissed");
     }
 
@@ -241,9 +241,9 @@ class RestoredStateTest {
     void a_snapshot_that_fails_to_restore_is_kept_if_it_is_verified_or_needed_for_a_restart() throws IOException {
         SnapshotStore.Id id = snapshot(0);
         store.fails = true;
-        assertThatThrownBy(() -> restorer.tryOut(id, () -> false)).hasMessageContaining("The snapshot stays");
+        assertThatThrownBy(() -> restorer.tryOut(id, () -> false)).hasMessageContaining("The snapshot is kept");
         verifyingStore.isOnTrial = false;
-        assertThatThrownBy(() -> restorer.restore(id)).hasMessageContaining("The snapshot stays");
+        assertThatThrownBy(() -> restorer.restore(id)).hasMessageContaining("The snapshot is kept");
         assertThat(verifyingStore.events).isEmpty();
     }
 
@@ -253,6 +253,6 @@ class RestoredStateTest {
         assertThat(execution.open()).isEqualTo(DurableStateMachine.LOST);
         executeLog(execution);
         store.slot = 0;
-        assertThatThrownBy(execution(store, OWN)::open).hasMessageContaining("says that it holds slot 0");
+        assertThatThrownBy(execution(store, OWN)::open).hasMessageContaining("it reports slot 0");
     }
 }

@@ -52,7 +52,7 @@ class SnapshotStreamsTest {
     void writing_a_cancelled_snapshot_fails() {
         try (SnapshotStore.Writer writer = store.create(1, 1)) {
             SnapshotOutput out = new SnapshotOutput(writer, () -> true);
-            assertThatThrownBy(() -> out.write(new byte[100_000])).hasMessage("the node stops");
+            assertThatThrownBy(() -> out.write(new byte[100_000])).hasMessage("the node is stopping");
             assertThat(writer.position()).isZero();
         }
     }

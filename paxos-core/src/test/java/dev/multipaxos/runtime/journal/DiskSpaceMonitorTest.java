@@ -36,7 +36,7 @@ class DiskSpaceMonitorTest {
         assertThat(room.refusal())
                 .hasMessage(
                         "the disk of node 1 is nearly full, 10 bytes are left (below 20 values are refused; see"
-                                + " withSpaceWatermarks). The command was not taken: propose at another member, or free space here");
+                                + " withSpaceWatermarks). The command was rejected: propose it at another member, or free space on this one");
         assertThat(changesTo(Level.FULL, 9)).isFalse();
         assertThat(room.problem()).isEqualTo("the disk of node 1 is nearly full, 9 bytes are left");
     }

@@ -44,9 +44,9 @@ class HealthLogTest {
         status = status.leader(0);
         assertThat(pass(600))
                 .hasSize(10)
-                .allSatisfy(line -> assertThat(line).startsWith("node 1 does not do its work: it knows no leader"));
+                .allSatisfy(line -> assertThat(line).startsWith("node 1 is not ready: no leader is known"));
         status = status.leader(3);
-        assertThat(pass(600)).containsExactly("node 1 does its work again");
+        assertThat(pass(600)).containsExactly("node 1 is ready again");
     }
 
     @Test
@@ -73,6 +73,6 @@ class HealthLogTest {
     @Test
     void a_mere_warning_is_not_logged_as_a_reason_for_being_unhealthy() {
         status = status.leader(0).disk(new DiskSpace(DiskSpace.Level.LOW, 5, ""));
-        assertThat(pass(11)).singleElement().asString().contains("no leader").doesNotContain("disk has room");
+        assertThat(pass(11)).singleElement().asString().contains("no leader").doesNotContain("free space");
     }
 }

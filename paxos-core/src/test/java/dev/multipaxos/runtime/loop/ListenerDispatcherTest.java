@@ -19,11 +19,12 @@ class ListenerDispatcherTest {
 
     @Test
     void every_kind_of_event_reaches_the_listener_in_order_on_the_listener_thread() throws Exception {
-        List<String> told = new CopyOnWriteArrayList<>();
+        List<String> received = new CopyOnWriteArrayList<>();
         CompletableFuture<Void> last = new CompletableFuture<>();
         NodeListener listener = (NodeListener) Proxy.newProxyInstance(
                 NodeListener.class.getClassLoader(), new Class<?>[] {NodeListener.class}, (proxy, event, arguments) -> {
-                    told.add(event.getName() + " on " + Thread.currentThread().getName());
+                    received.add(
+                            event.getName() + " on " + Thread.currentThread().getName());
                     if (event.getName().equals("stopped")) {
                         last.complete(null);
                     }
@@ -33,7 +34,7 @@ class ListenerDispatcherTest {
         listenerDispatcher.begin(work -> new Thread(work, "listener-thread"));
         List<String> happened = new ArrayList<>();
         for (Method event : NodeListener.class.getMethods()) {
-            if (!event.getName().equals("stopped")) {
+            if (!event.getName().equals("stopped") && !event.isAnnotationPresent(Deprecated.class)) {
                 fireEvent(event, listenerDispatcher);
                 happened.add(event.getName() + " on listener-thread");
             }
@@ -42,7 +43,7 @@ class ListenerDispatcherTest {
         happened.add("stopped on listener-thread");
         listenerDispatcher.finish();
         last.join();
-        assertThat(told).isEqualTo(happened);
+        assertThat(received).isEqualTo(happened);
     }
 
     private static void fireEvent(Method event, ListenerDispatcher listenerDispatcher)

@@ -107,7 +107,7 @@ class BootstrapBarrierTest {
         StorageRefused refused = Objects.requireNonNull(wait(3, false).judge(refusal(Cause.ANOTHER_STORAGE)));
         assertThat(refused.reason()).isEqualTo(Reason.LOST_MEMORY);
         assertThat(refused)
-                .hasMessageContaining("node 1 has lost its memory, or was started twice")
+                .hasMessageContaining("node 1 has lost its data, or was started twice")
                 .hasMessageContaining("refused by node 2");
         assertThat(wait(3, true).judge(refusal(Cause.ANOTHER_STORAGE))).isNull();
     }
@@ -129,7 +129,7 @@ class BootstrapBarrierTest {
         NodeIdentity joined = NodeIdentity.of(4, founding, BootstrapConfigCodec.encode(founding), STORAGE, 1, 1);
         BootstrapBarrier wait = new BootstrapBarrier(joined, asked::add, true, ASK_NANOS, 0);
         assertThat(wait.judge(refusal(Cause.ANOTHER_STORAGE)))
-                .hasMessageContaining("node id 4 belongs to another machine")
+                .hasMessageContaining("node id 4 belongs to a member on another machine")
                 .hasMessageContaining("a new id");
     }
 }

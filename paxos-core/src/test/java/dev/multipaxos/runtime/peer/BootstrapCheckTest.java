@@ -39,7 +39,7 @@ class BootstrapCheckTest {
                 .contains("group 1 here, 2 there")
                 .contains("Limits.valueBytes 1000 here, 2000 there")
                 .contains("Limits.frameBytes 4000 here, 8000 there")
-                .contains("the past none here, restored from cluster c up to slot 9");
+                .contains("origin none here, restored from cluster c up to slot 9");
     }
 
     @Test
@@ -48,7 +48,7 @@ class BootstrapCheckTest {
         handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         NodeIdentity stranger = identity(2, FOUNDING.withLimits(999, 4_000));
         Verdict verdict = handshake.judge(2, "two", HelloCodec.encode(stranger.hello(1, 0, 0, 0)));
-        assertThat(verdict.refusal()).contains("founded differently").doesNotContain("earlier version");
+        assertThat(verdict.refusal()).contains("bootstrapped differently").doesNotContain("earlier version");
         assertThat(verdict.answer()).as("the refusal is not permanent").isEqualTo(Bytes.EMPTY);
     }
 

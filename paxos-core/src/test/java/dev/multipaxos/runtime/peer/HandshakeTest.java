@@ -53,7 +53,7 @@ class HandshakeTest {
         assertThat(judge(2, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
         Envelope envelope = identity(2, FOUNDING, 0xb2).envelope(1, 0);
         assertThat(handshake.awaitsDisk(2)).isTrue();
-        assertThat(handshake.problem(2, envelope)).contains("not on this node's disk yet");
+        assertThat(handshake.problem(2, envelope)).contains("not durably recorded on this node yet");
         handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         assertThat(handshake.awaitsDisk(2)).isFalse();
         assertThat(handshake.problem(2, envelope)).isNull();
@@ -63,7 +63,7 @@ class HandshakeTest {
     void a_frame_must_match_the_identity_of_its_connection() {
         handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         NodeIdentity two = identity(2, FOUNDING, 0xb2);
-        assertThat(handshake.problem(3, two.envelope(1, 0))).isEqualTo("it says that node 2 sent it");
+        assertThat(handshake.problem(3, two.envelope(1, 0))).isEqualTo("it names node 2 as its sender");
         assertThat(handshake.problem(2, two.envelope(3, 0))).isEqualTo("it is for node 3");
         assertThat(handshake.problem(2, identity(2, FOUNDING, 0xff).envelope(1, 0)))
                 .contains("it comes from storage ff");
@@ -77,8 +77,8 @@ class HandshakeTest {
                 judge(0, hello(2, FOUNDING, 0xff)),
                 "storage ff",
                 "known here by b2",
-                "it has lost its memory",
-                "Start it with the directory that it had");
+                "it has lost its data",
+                "Start it with its original directory");
         assertThat(judge(0, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
     }
 
@@ -103,7 +103,7 @@ class HandshakeTest {
         seen(5_000);
         assertRefused(judgeIncarnation(2, 4_999), "old copy of storage b2", "position 5000", "now ends at 4999");
         assertThat(judgeIncarnation(2, 5_000)).isEqualTo(Verdict.peer(2));
-        assertRefused(judgeIncarnation(1, 9_000), "its life 2, and this is life 1");
+        assertRefused(judgeIncarnation(1, 9_000), "its boot count 2, but its boot count is now 1");
         // Every handshake of this incarnation must reach that position.
         assertRefused(judgeIncarnation(2, 4_000), "position 5000");
     }
@@ -112,7 +112,7 @@ class HandshakeTest {
     void a_second_incarnation_with_the_same_boot_count_is_refused_as_a_copy() {
         assertThat(judgeIncarnation(2, 77, 5_000)).isEqualTo(Verdict.peer(2));
         assertThat(judgeIncarnation(2, 77, 6_000)).isEqualTo(Verdict.peer(2));
-        assertRefused(judgeIncarnation(2, 78, 6_000), "old copy", "another life 2");
+        assertRefused(judgeIncarnation(2, 78, 6_000), "old copy", "a different run with boot count 2");
         assertThat(judgeIncarnation(2, 0, 6_000))
                 .as("a peer that sends no incarnation id")
                 .isEqualTo(Verdict.peer(2));
@@ -132,12 +132,12 @@ class HandshakeTest {
     void the_recorded_boot_count_and_position_of_a_peer_are_enforced_after_a_restart() {
         handshake.pinned(new PeerStorageRecord(2, 0xb2, 7, 6_000));
         handshake.pinned(new PeerStorageRecord(2, 0xb2, 6, 5_000));
-        assertRefused(judgeIncarnation(6, 9_000), "its life 7");
+        assertRefused(judgeIncarnation(6, 9_000), "its boot count 7");
         assertRefused(judgeIncarnation(8, 5_999), "position 6000");
         // The starting position of this incarnation is no longer known.
         assertThat(judgeIncarnation(7, 10)).isEqualTo(Verdict.peer(2));
         assertThat(judgeIncarnation(7, 20)).isEqualTo(Verdict.peer(2));
-        assertRefused(judgeIncarnation(7, 78, 20), "another life 7");
+        assertRefused(judgeIncarnation(7, 78, 20), "a different run with boot count 7");
     }
 
     @Test
@@ -189,7 +189,9 @@ class HandshakeTest {
     void a_different_bootstrap_configuration_is_refused_with_the_differences() {
         BootstrapConfig other = new BootstrapConfig(1, 512, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
         assertRefused(
-                judge(0, hello(2, other, 0xb2)), "founded differently", "Limits.alpha 512 at node 2, 1024 at node 1");
+                judge(0, hello(2, other, 0xb2)),
+                "bootstrapped differently",
+                "Limits.alpha 512 at node 2, 1024 at node 1");
     }
 
     @Test
@@ -215,7 +217,7 @@ class HandshakeTest {
                 List.of(new Founder(1, "A:1"), MEMBERS.get(1), MEMBERS.get(2)));
         assertRefused(
                 judge(0, hello(2, other, 0xb2)),
-                "member 1 A:1 at node 2, a:1 at node 1. Both mean the same",
+                "member 1 A:1 at node 2, a:1 at node 1. The two are equivalent",
                 "addresses in lower case",
                 "start that version once");
     }
@@ -239,7 +241,7 @@ class HandshakeTest {
         assertThat(judge(0, stranger.hello(1, 0, 0, 0))).isEqualTo(Verdict.peer(9));
         assertRefused(
                 judge(0, stranger.reading(new FeatureLevels(1, 0, 0, 0)).hello(1, 0, 0, 0)),
-                "node 9 is no member of this cluster");
+                "node 9 is not a member of this cluster");
     }
 
     @Test
@@ -249,7 +251,7 @@ class HandshakeTest {
         assertThat(judge(0, hello(4, FOUNDING, 0xd5))).as("before").isEqualTo(Verdict.peer(4));
         Register changed = founded.after(9, new Value.Reconfigure(7, 0, members));
         handshake.follow(changed);
-        assertRefused(judge(0, hello(4, FOUNDING, 0xd5)), "comes with storage d5, but is known here by d4");
+        assertRefused(judge(0, hello(4, FOUNDING, 0xd5)), "has storage d5, but is known here by d4");
         assertThat(judge(0, hello(4, FOUNDING, 0xd4))).isEqualTo(Verdict.peer(4));
         assertThat(judge(0, hello(3, FOUNDING, 0xc3)))
                 .as("the removed member is needed until the change is settled")
@@ -264,9 +266,11 @@ class HandshakeTest {
 
     @Test
     void a_handshake_from_or_for_the_wrong_node_is_refused() {
-        assertRefused(judge(3, hello(2, FOUNDING, 0xb2)), "node 3 was dialled, but node 2 answers at its address");
+        assertRefused(judge(3, hello(2, FOUNDING, 0xb2)), "expected node 3 at this address, but node 2 responded");
         assertRefused(
-                judge(0, identity(2, FOUNDING, 0xb2).hello(3, 0, 0, 0)), "it means to greet node 3", "this is node 1");
+                judge(0, identity(2, FOUNDING, 0xb2).hello(3, 0, 0, 0)),
+                "its handshake is addressed to node 3",
+                "this is node 1");
     }
 
     private static Bytes encodedHello(int node, long storage, long life, FeatureLevels levels) {
@@ -284,9 +288,9 @@ class HandshakeTest {
                         .judge(2, "two", encodedHello(2, 0xb2, 1, FeatureLevels.NONE))
                         .refusal())
                 .contains(
-                        "node 2 runs version 0 of the application, and the cluster has gone on to version 3: start it with version 3 or a later one")
+                        "node 2 runs version 0 of the application, but the cluster has moved to version 3: start it with version 3 or a later one")
                 .contains(
-                        "it runs a version of the library that knows level 0, and the cluster has gone on to level 1");
+                        "it runs a version of the library that supports level 0, but the cluster has moved to level 1");
         assertThat(handshake
                         .judge(2, "two", encodedHello(2, 0xb2, 2, new FeatureLevels(1, 2, 0, 0)))
                         .refusal())
@@ -331,7 +335,7 @@ class HandshakeTest {
         assertThat(handshake.mayRequire(later)).isTrue();
         assertThat(handshake.isLagging(4)).isTrue();
         assertThat(handshake.lack(4))
-                .startsWith("node 4 runs version 1 of the application, and the cluster has gone on to version 2");
+                .startsWith("node 4 runs version 1 of the application, but the cluster has moved to version 2");
         assertThat(handshake.lack(2)).isEmpty();
 
         handshake.judge(0, "four", encodedHello(4, 0xb4, 2, later));
@@ -353,7 +357,7 @@ class HandshakeTest {
 
         Verdict verdict = judge(2, hello(2, today, 0xee));
 
-        assertRefused(verdict, "it has lost its memory");
+        assertRefused(verdict, "it has lost its data");
         assertThat(new Handshake(identity(2, today, 0xee)).exclusion(verdict.answer()))
                 .isNotNull();
     }
@@ -367,8 +371,8 @@ class HandshakeTest {
         NodeIdentity two = identity(2, FOUNDING, 0xb2);
         assertRefused(
                 judge(0, two.hello(1, 0, 0x88, 0)),
-                "node 2 belongs to another cluster that was founded alike",
-                "first by 88, and here by 77");
+                "node 2 belongs to another cluster that has the same bootstrap configuration",
+                "first membership change was 88 there, and 77 here");
         assertThat(judge(0, two.hello(1, 0, 0, 0)))
                 .as("the peer may be lagging")
                 .isEqualTo(Verdict.peer(2));
@@ -401,10 +405,10 @@ class HandshakeTest {
         assertThat(judge(0, new Hello.Client(1, cluster, 1))).isEqualTo(Verdict.client());
         assertRefused(
                 judge(0, new Hello.Client(1, cluster + 1, 1)),
-                "the client looks for cluster",
+                "the client expects cluster",
                 "started with different lists");
         assertRefused(judge(0, new Hello.Client(1, 0, 2)), "group 2", "group 1");
-        assertRefused(judge(2, new Hello.Client(1, 0, 1)), "node 2 was dialled, a client answered");
+        assertRefused(judge(2, new Hello.Client(1, 0, 1)), "expected node 2 at this address, but a client responded");
     }
 
     @Test

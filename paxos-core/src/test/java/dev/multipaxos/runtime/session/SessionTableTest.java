@@ -200,12 +200,12 @@ class SessionTableTest {
                             .restore(
                                     new SnapshotPart.Header(1, 100, 0, 1, 1),
                                     new ByteArrayInputStream(out.toByteArray())))
-                    .hasMessageContaining("has an answer to command " + second);
+                    .hasMessageContaining("has a result out of order or outside its window: command " + second);
         }
         List<DurableStateMachine.Entry> entries =
                 withAnswers(1L + RULES.window()).takeAll();
         assertThatThrownBy(() -> new Sessions(RULES).restore(entries))
-                .hasMessageContaining("has an answer to command 65");
+                .hasMessageContaining("has a result outside its window: command 65");
     }
 
     /** The exact limit is part of the replicated behavior. */

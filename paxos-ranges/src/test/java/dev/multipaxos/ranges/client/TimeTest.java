@@ -96,6 +96,7 @@ class TimeTest {
     @Test
     void getting_the_time_fails_if_the_responses_stay_slow() {
         tripsMillis.add(3_000L);
-        assertThatThrownBy(this::stampAheadMicros).hasMessageContaining("3000 ms to tell the time");
+        assertThatThrownBy(this::stampAheadMicros)
+                .hasMessageContaining("reading the time from the hosts takes 3000 ms");
     }
 }

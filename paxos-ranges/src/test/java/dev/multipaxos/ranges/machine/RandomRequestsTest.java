@@ -107,7 +107,7 @@ class RandomRequestsTest {
     void malformed_requests_are_rejected_before_they_enter_the_log() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Messages.REQUESTS.decode(Bytes.utf8("hello")))
-                .withMessageContaining("no request of ranges");
+                .withMessageContaining("not a valid paxos-ranges request");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Messages.REQUESTS.decode(Bytes.EMPTY))
                 .withMessageContaining("later version");
