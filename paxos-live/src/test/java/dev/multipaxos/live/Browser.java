@@ -2,6 +2,7 @@ package dev.multipaxos.live;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.multipaxos.fixtures.Cluster;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -10,6 +11,7 @@ import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
@@ -26,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A headless Chromium, driven through the DevTools protocol. It is not thread-safe. */
 final class Browser implements AutoCloseable {
+    /** The timeout for the browser to start, stop or render a page. */
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path profile;
@@ -67,7 +72,7 @@ final class Browser implements AutoCloseable {
                 .redirectOutput(profile.resolve("browser.log").toFile())
                 .start();
         Path portFile = profile.resolve("DevToolsActivePort");
-        Trio.await(() -> !process.isAlive() || lines(portFile).size() == 2);
+        Cluster.await(TIMEOUT, () -> !process.isAlive() || lines(portFile).size() == 2);
         if (!process.isAlive()) {
             throw new IOException(program + " exited: " + Files.readString(profile.resolve("browser.log")));
         }
@@ -190,7 +195,7 @@ final class Browser implements AutoCloseable {
         socket.abort();
         process.destroy();
         process.onExit().join();
-        Trio.await(this::deleteProfile); // Child processes may still be writing to the profile.
+        Cluster.await(TIMEOUT, this::deleteProfile); // Child processes may still be writing to the profile.
     }
 
     private boolean deleteProfile() {

@@ -3,6 +3,7 @@ package dev.multipaxos.live;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.multipaxos.fixtures.Cluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -22,8 +23,10 @@ class BrowserTest {
             for (int width : new int[] {1280, 390}) {
                 Browser.Tab tab = browser.open(scene.page.address(), width, false);
                 for (String state : new String[] {"EMPTY", "ACCEPTED", "CHOSEN"}) {
-                    Trio.await(() -> tab.value("document.querySelectorAll('.member ." + state + "').length > 0")
-                            .equals("true"));
+                    Cluster.await(
+                            Browser.TIMEOUT,
+                            () -> tab.value("document.querySelectorAll('.member ." + state + "').length > 0")
+                                    .equals("true"));
                 }
                 assertThat(tab.value("document.querySelectorAll('.member').length"))
                         .isEqualTo("3");

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.multipaxos.LogSlot;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Socket;
@@ -58,9 +59,9 @@ class LivePageTest {
 
     @Test
     void a_page_reports_the_members_the_leader_and_the_last_slots() {
-        try (Trio trio = new Trio();
-                LivePage page = LivePage.of(trio.leader(), "0")) {
-            PaxosNode<Long, Long> leader = trio.leader();
+        try (Cluster cluster = new Cluster(3).startAll();
+                LivePage page = LivePage.of(cluster.node(cluster.awaitLeader()), "0")) {
+            PaxosNode<Long, Long> leader = cluster.node(cluster.awaitLeader());
             leader.propose(5L).join();
             JsonNode member = json(page.address(), "/member");
             assertThat(member.get("role").asText()).isEqualTo("LEADER");
@@ -77,15 +78,15 @@ class LivePageTest {
 
     @Test
     void a_leader_reports_the_voters_of_a_chosen_slot() {
-        try (Trio trio = new Trio()) {
-            PaxosNode<Long, Long> leader = trio.leader();
-            int cut = trio.nodes.stream()
+        try (Cluster cluster = new Cluster(3).startAll()) {
+            PaxosNode<Long, Long> leader = cluster.node(cluster.awaitLeader());
+            int cut = cluster.nodes.values().stream()
                     .filter(node -> node != leader)
                     .findFirst()
                     .orElseThrow()
                     .status()
                     .node();
-            trio.nodes.get(cut - 1).close(); // No slot is then held by every member, so no slot is cleared.
+            cluster.node(cut).close(); // No slot is then held by every member, so no slot is cleared.
             leader.propose(5L).join();
             List<LogSlot> slots = leader.lastSlots(1).join();
             assertThat(slots).hasSize(1);
@@ -97,12 +98,12 @@ class LivePageTest {
 
     @Test
     void a_page_shows_the_status_from_other_pages_and_marks_unreachable_ones() {
-        try (Trio trio = new Trio();
-                LivePage second = LivePage.of(trio.nodes.get(1), "localhost:0")) {
-            LivePage third = LivePage.of(trio.nodes.get(2), " 127.0.0.1:0 ");
+        try (Cluster cluster = new Cluster(3).startAll();
+                LivePage second = LivePage.of(cluster.node(2), "localhost:0")) {
+            LivePage third = LivePage.of(cluster.node(3), " 127.0.0.1:0 ");
             String silent = third.address().getAuthority();
             try (LivePage first =
-                            LivePage.of(trio.nodes.get(0), "0", second.address().getAuthority(), silent);
+                            LivePage.of(cluster.node(1), "0", second.address().getAuthority(), silent);
                     LivePage watcher = LivePage.ofMembers("0", silent)) {
                 JsonNode all = json(first.address(), "/cluster");
                 assertThat(all).hasSize(3);
@@ -121,14 +122,14 @@ class LivePageTest {
 
     @Test
     void a_host_name_with_an_underscore_works_for_the_local_page_and_for_remote_pages() {
-        try (Trio trio = new Trio();
-                LivePage member = LivePage.of(trio.nodes.get(1), "orders_db_2.localhost:0")) {
+        try (Cluster cluster = new Cluster(3).startAll();
+                LivePage member = LivePage.of(cluster.node(2), "orders_db_2.localhost:0")) {
             assertThat(json(member.address(), "/member").get("node").asInt()).isEqualTo(2);
             String name = "orders_db_2.localhost:" + member.address().getPort();
             try (LivePage watcher = LivePage.ofMembers("0", name)) {
                 assertThat(json(watcher.address(), "/cluster").findValuesAsText("page"))
                         .containsExactly(name);
-                Trio.await(() -> json(watcher.address(), "/cluster")
+                Cluster.await(() -> json(watcher.address(), "/cluster")
                         .get(0)
                         .get("said")
                         .asText()
@@ -139,18 +140,18 @@ class LivePageTest {
 
     @Test
     void a_surviving_member_reports_the_election_of_a_new_leader() {
-        try (Trio trio = new Trio()) {
-            PaxosNode<Long, Long> before = trio.leader();
-            PaxosNode<Long, Long> other = trio.nodes.stream()
+        try (Cluster cluster = new Cluster(3).startAll()) {
+            PaxosNode<Long, Long> before = cluster.node(cluster.awaitLeader());
+            PaxosNode<Long, Long> other = cluster.nodes.values().stream()
                     .filter(node -> node != before)
                     .findFirst()
                     .orElseThrow();
             try (LivePage page = LivePage.of(other, "0")) {
                 before.close();
-                Trio.await(() -> other.status().leader() != 0
+                Cluster.await(() -> other.status().leader() != 0
                         && other.status().leader() != before.status().node());
                 int leader = other.status().leader();
-                Trio.await(() -> json(page.address(), "/member")
+                Cluster.await(() -> json(page.address(), "/member")
                         .get("events")
                         .toString()
                         .contains("node " + leader + " leads at ballot"));

@@ -1,5 +1,6 @@
 package dev.multipaxos.live;
 
+import dev.multipaxos.fixtures.Cluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +29,10 @@ final class Pictures {
 
     private static void take(Browser browser, Scene scene, int width, boolean dark, Path file) throws IOException {
         Browser.Tab tab = browser.open(scene.page.address(), width, dark);
-        Trio.await(() -> tab.value("document.querySelectorAll('.member .ACCEPTED').length > 0")
-                .equals("true"));
+        Cluster.await(
+                Browser.TIMEOUT,
+                () -> tab.value("document.querySelectorAll('.member .ACCEPTED').length > 0")
+                        .equals("true"));
         Files.write(file, tab.picture());
         System.out.println(file);
     }

@@ -3,6 +3,7 @@ package dev.multipaxos.live;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.ranges.RangeStatus;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,7 @@ class RangeStatusCacheTest {
     }
 
     private static void await(RangeStatusCache survey, String text) {
-        Trio.await(() -> Json.of(survey.poll()).contains(text));
+        Cluster.await(() -> Json.of(survey.poll()).contains(text));
     }
 
     @Test
@@ -73,7 +74,7 @@ class RangeStatusCacheTest {
         nanos.addAndGet(7 * SECOND);
         assertThat(survey.poll()).containsEntry("waitingMillis", 7_000L);
         survey.close();
-        Trio.await(interrupted::get);
+        Cluster.await(interrupted::get);
         assertThat(polls).hasValue(1);
     }
 

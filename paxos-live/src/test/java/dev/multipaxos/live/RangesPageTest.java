@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.ranges.RangeServer;
 import dev.multipaxos.ranges.RangeStatus;
 import dev.multipaxos.ranges.Ranges;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(300)
 class RangesPageTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String MARKUP = "t/\"'></td></script><img src=x onerror=\"document.title='run'\">&amp;";
 
     private static String rangesJson(RangesPage page) {
@@ -57,7 +59,9 @@ class RangesPageTest {
 
     private static Browser.Tab open(Browser browser, RangesPage page, int width, String heading) {
         Browser.Tab tab = browser.open(page.address(), width, false);
-        Trio.await(() -> tab.value("document.querySelector('h1')?.textContent").equals(heading));
+        Cluster.await(
+                TIMEOUT,
+                () -> tab.value("document.querySelector('h1')?.textContent").equals(heading));
         assertThat(Integer.parseInt(tab.value("document.documentElement.scrollWidth")))
                 .isLessThanOrEqualTo(width);
         return tab;
@@ -81,11 +85,13 @@ class RangesPageTest {
             try (RangesPage page = RangesPage.of(client, "0")) {
                 try (client) {
                     client.split(client.table("t", Codec.utf8(), Codec.utf8()), "<b>");
-                    Trio.await(() ->
-                            rangesJson(page).contains("\"start\":\"t/\\u003cb>\",\"pinned\":true,\"answers\":true"));
+                    Cluster.await(
+                            TIMEOUT,
+                            () -> rangesJson(page)
+                                    .contains("\"start\":\"t/\\u003cb>\",\"pinned\":true,\"answers\":true"));
                     assertThat(rangesJson(page)).contains("\"hosts\":[1],\"leader\":1");
                 }
-                Trio.await(() -> rangesJson(page).contains("closed"));
+                Cluster.await(TIMEOUT, () -> rangesJson(page).contains("closed"));
             }
         }
     }

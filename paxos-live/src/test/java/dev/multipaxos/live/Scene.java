@@ -2,6 +2,7 @@ package dev.multipaxos.live;
 
 import dev.multipaxos.LogSlot;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.testkit.MemoryStorage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -11,15 +12,16 @@ import java.util.concurrent.CompletableFuture;
  * are never cleared. Then the disk of another member hangs, so the leader's next proposals stay in flight.
  */
 final class Scene implements AutoCloseable {
-    private final Trio trio = new Trio();
+    private final Cluster cluster = new Cluster(3).startAll();
     final LivePage page;
     private final List<LivePage> others;
 
     Scene() {
-        PaxosNode<Long, Long> leader = trio.nodes.get(0); // The guide refers to node 1 as the leader.
+        PaxosNode<Long, Long> leader = cluster.node(1); // The guide refers to node 1 as the leader.
+        leader.propose(1L).join(); // Waits for the first election.
         leader.transferLeadership(1).join();
-        Trio.await(() -> leader.status().isLeader());
-        others = List.of(LivePage.of(trio.nodes.get(1), "0"), LivePage.of(trio.nodes.get(2), "0"));
+        Cluster.await(() -> leader.status().isLeader());
+        others = List.of(LivePage.of(cluster.node(2), "0"), LivePage.of(cluster.node(3), "0"));
         page = LivePage.of(
                 leader,
                 "0",
@@ -28,18 +30,18 @@ final class Scene implements AutoCloseable {
         for (long i = 0; i < 20; i++) {
             leader.propose(i).join();
         }
-        Trio.await(
-                () -> trio.nodes.stream().allMatch(node -> node.status().log().clearedUpTo() >= 15));
-        trio.network.cut(1, 3);
-        trio.network.cut(2, 3);
+        Cluster.await(() -> cluster.nodes.values().stream()
+                .allMatch(node -> node.status().log().clearedUpTo() >= 15));
+        cluster.network.cut(1, 3);
+        cluster.network.cut(2, 3);
         for (long i = 0; i < 7; i++) {
             leader.propose(i).join();
         }
-        trio.disks.get(1).hold(); // Node 2 still follows the leader, but its votes wait for the disk.
+        cluster.disk(2).hold(); // Node 2 still follows the leader, but its votes wait for the disk.
         for (long i = 0; i < 4; i++) { // Each command gets its own slot.
             long before = top(leader);
             CompletableFuture<Long> unused = leader.propose(i); // This request never completes.
-            Trio.await(() -> top(leader) > before);
+            Cluster.await(() -> top(leader) > before);
         }
     }
 
@@ -50,9 +52,9 @@ final class Scene implements AutoCloseable {
 
     @Override
     public void close() {
-        trio.disks.forEach(MemoryStorage::release);
+        cluster.disks.values().forEach(MemoryStorage::release);
         page.close();
         others.forEach(LivePage::close);
-        trio.close();
+        cluster.close();
     }
 }

@@ -2,6 +2,7 @@ package dev.multipaxos.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.fixtures.Cluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -57,8 +58,8 @@ class ArchiveIT {
     @Test
     void the_command_runs_through_a_symbolic_link_and_queries_a_member() throws IOException, InterruptedException {
         Path link = Files.createSymbolicLink(directory.resolve("link"), unpacked.resolve("bin/paxos"));
-        try (LiveMembers live = new LiveMembers(directory, 1)) {
-            String at = live.addresses.get(0);
+        try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory).startAll()) {
+            String at = cluster.address(1);
             ProcessResult result =
                     ProcessResult.in(directory, Map.of("PAXOS_CONFIG", ""), link.toString(), "members", "--at", at);
             assertThat(result.output()).startsWith("1  " + at);

@@ -4,6 +4,9 @@ import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Bookmark;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.storage.FileStorage;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -36,18 +39,18 @@ class BackupCommandsTest {
     @Test
     void a_new_cluster_starts_from_a_backup_or_from_one_surviving_directory() throws IOException {
         Path file = directory.resolve("on monday.paxos");
-        try (LiveMembers live = new LiveMembers(directory, 3)) {
-            live.node(1).propose(40L, Duration.ofSeconds(60)).join();
-            CommandOutput result = paxos("backup", "--at", live.addresses.get(1), "--to", path(file));
+        try (Cluster cluster = new Cluster(3).overTcp().onFiles(directory).startAll()) {
+            cluster.node(1).propose(40L, Duration.ofSeconds(60)).join();
+            CommandOutput result = paxos("backup", "--at", cluster.address(2), "--to", path(file));
             assertThat(result.code()).as(result.err()).isZero();
             assertThat(result.out()).startsWith(file + ": the state up to slot ");
-            assertThat(paxos("backup", "--at", live.addresses.get(1), "--to", path(file))
+            assertThat(paxos("backup", "--at", cluster.address(2), "--to", path(file))
                             .err())
                     .contains("is there already");
-            live.node(1).propose(2L, Duration.ofSeconds(60)).join();
+            cluster.node(1).propose(2L, Duration.ofSeconds(60)).join();
         }
 
-        String address = LiveMembers.freeAddresses(1).get(0);
+        String address = Ports.freeAddresses(1).get(0);
         assertThat(paxos("restore", path(file)).out()).contains(": cluster ", " up to slot ", "--to DIRECTORY");
         CommandOutput restored = restore(file, "new 1", "1", " 1 = " + address + " ,");
         assertThat(restored.code()).as(restored.err()).isZero();
@@ -56,10 +59,10 @@ class BackupCommandsTest {
 
         CommandOutput report = paxos("recover", path(directory.resolve("node-1")), path(directory.resolve("node-2")));
         assertThat(report.code()).as(report.err()).isZero();
-        assertThat(report.out()).contains("The best is that of node ", "may be lost");
+        assertThat(report.out()).contains("The best source is node ", "may be lost");
         assertThat(paxos("recover", path(directory.resolve("node-1")), path(directory.resolve("new 1")))
                         .err())
-                .contains("are of different clusters");
+                .contains("belong to different clusters");
         CommandOutput recovered = paxos(
                 "recover",
                 path(directory.resolve("node-2")),
@@ -76,10 +79,10 @@ class BackupCommandsTest {
     @Test
     void recover_prefers_an_intact_directory_to_a_corrupt_one_in_any_order() throws IOException {
         long marker = 0x1122334455667788L;
-        try (LiveMembers live = new LiveMembers(directory, 3)) {
-            live.node(1).propose(marker, Duration.ofSeconds(60)).join();
+        try (Cluster cluster = new Cluster(3).overTcp().onFiles(directory).startAll()) {
+            cluster.node(1).propose(marker, Duration.ofSeconds(60)).join();
             for (int node : List.of(1, 2, 1, 2, 1)) {
-                live.node(node).propose(1L, Duration.ofSeconds(60)).join();
+                cluster.node(node).propose(1L, Duration.ofSeconds(60)).join();
             }
         }
         byte[] sought = ByteBuffer.allocate(Long.BYTES).putLong(marker).array();
@@ -97,8 +100,8 @@ class BackupCommandsTest {
         String damaged = path(directory.resolve("node-1"));
         String intact = path(directory.resolve("node-2"));
 
-        assertThat(paxos("recover", damaged, intact).out()).contains("DAMAGED", "The best is that of node 2");
-        assertThat(paxos("recover", intact, damaged).out()).contains("The best is that of node 2");
+        assertThat(paxos("recover", damaged, intact).out()).contains("DAMAGED", "The best source is node 2");
+        assertThat(paxos("recover", intact, damaged).out()).contains("The best source is node 2");
     }
 
     @Test
@@ -106,9 +109,9 @@ class BackupCommandsTest {
         Path file = directory.resolve("backup");
         Path keys = directory.resolve("storage.keys");
         Files.writeString(keys, "2026 " + "0123456789abcdef".repeat(4) + "\r\n");
-        try (LiveMembers live = new LiveMembers(directory, 1)) {
-            live.node(1).propose(40L, Duration.ofSeconds(60)).join();
-            assertThat(paxos("backup", "--at", live.addresses.get(0), "--to", path(file))
+        try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory).startAll()) {
+            cluster.node(1).propose(40L, Duration.ofSeconds(60)).join();
+            assertThat(paxos("backup", "--at", cluster.address(1), "--to", path(file))
                             .code())
                     .isZero();
         }
@@ -129,7 +132,7 @@ class BackupCommandsTest {
         assertThat(paxos("recover", made).err()).contains("is encrypted with key '2026'", "--keys");
         CommandOutput report = paxos("recover", made, "--keys", path(keys));
         assertThat(report.code()).as(report.err()).isZero();
-        assertThat(report.out()).contains("The best is that of node 1");
+        assertThat(report.out()).contains("The best source is node 1");
     }
 
     private static void assertPrivate(Path file) throws IOException {
@@ -143,9 +146,9 @@ class BackupCommandsTest {
     void an_encrypted_backup_is_private_is_verified_and_restores_only_with_its_key() throws IOException {
         String file = path(directory.resolve("monday.paxos"));
         String keys = path(Files.writeString(directory.resolve("keys"), "2026 " + "0123456789abcdef".repeat(4)));
-        try (LiveMembers live = new LiveMembers(directory, 1)) {
-            live.node(1).propose(40L, Duration.ofSeconds(60)).join();
-            CommandOutput result = paxos("backup", "--at", live.addresses.get(0), "--to", file, "--keys", keys);
+        try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory).startAll()) {
+            cluster.node(1).propose(40L, Duration.ofSeconds(60)).join();
+            CommandOutput result = paxos("backup", "--at", cluster.address(1), "--to", file, "--keys", keys);
             assertThat(result.out()).as(result.err()).contains("encrypted with key '2026'");
         }
         assertPrivate(Path.of(file));
@@ -174,8 +177,8 @@ class BackupCommandsTest {
     void a_backup_directory_with_a_corrupt_log_is_restored_only_with_allow_incomplete() throws Exception {
         Path kept = directory.resolve("kept");
         Bookmark last = new Bookmark();
-        try (LiveMembers live = new LiveMembers(directory, 1)) {
-            live.node(1).propose(40L, Duration.ofSeconds(60)).join();
+        try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory).startAll()) {
+            cluster.node(1).propose(40L, Duration.ofSeconds(60)).join();
             StringWriter out = new StringWriter();
             Thread follow = new Thread(() -> Program.commandLine(new Paxos())
                     .setOut(new PrintWriter(out, true))
@@ -187,12 +190,12 @@ class BackupCommandsTest {
                             "--report-every",
                             "1ms",
                             "--at",
-                            live.addresses.get(0),
+                            cluster.address(1),
                             "--to",
                             path(kept)));
             follow.start();
             awaitOutput(follow, out, "backup of slot");
-            live.node(1).propose(2L, last).join();
+            cluster.node(1).propose(2L, last).join();
             awaitOutput(follow, out, "\"copiedSlot\":" + last.slot() + ",");
             follow.interrupt();
             follow.join();
@@ -211,7 +214,7 @@ class BackupCommandsTest {
         CommandOutput listed = paxos("restore", path(kept));
         assertThat(listed.code()).isOne();
         assertThat(listed.out()).contains("INCOMPLETE", "is damaged");
-        String address = LiveMembers.freeAddresses(1).get(0);
+        String address = Ports.freeAddresses(1).get(0);
         assertThat(restore(kept, "new", "1", "1=" + address).code()).isOne();
         assertThat(directory.resolve("new")).doesNotExist();
         CommandOutput accepted = paxos(
@@ -240,23 +243,27 @@ class BackupCommandsTest {
                 "restore", path(backup), "--to", path(directory.resolve(to)), "--node", node, "--members", members);
     }
 
-    private static long sum(Path storage, String address) throws IOException {
-        try (LiveMembers alone = new LiveMembers(storage, address)) {
-            return alone.node(1).propose(0L, Duration.ofSeconds(60)).join();
+    private static long sum(Path storage, String address) {
+        try (Cluster single = new Cluster(1).overTcp()) {
+            single.addresses.put(1, address);
+            return single.start(1, FileStorage.at(storage))
+                    .propose(0L, Duration.ofSeconds(60))
+                    .join();
         }
     }
 
     @Test
     void missing_files_and_invalid_arguments_are_named_in_the_error() throws IOException {
         Path missing = directory.resolve("nothing");
-        assertThat(restore(missing, "new", "1", "1=db1:7001").err()).contains(missing + " is not there");
+        assertThat(restore(missing, "new", "1", "1=db1:7001").err()).contains(missing + " does not exist");
         Files.writeString(missing, "not a backup, but a letter");
-        assertThat(restore(missing, "new", "1", "1=db1:7001").err()).contains(missing + " is no backup");
-        assertThat(paxos("recover", path(directory)).err()).contains("is not the directory of a storage");
+        assertThat(restore(missing, "new", "1", "1=db1:7001").err()).contains(missing + " is not a backup");
+        assertThat(paxos("recover", path(directory)).err()).contains("is not a storage directory");
         assertThat(paxos("restore", path(missing), "--slot", "1", "--time", "2026-12-23")
                         .err())
                 .contains("not both");
-        assertThat(paxos("restore", path(missing), "--time", "yesterday").err()).contains("'yesterday' is no time");
+        assertThat(paxos("restore", path(missing), "--time", "yesterday").err())
+                .contains("'yesterday' is not a valid time");
     }
 
     @Test

@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.fixtures.Ports;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -52,10 +53,10 @@ class ConnectionTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "att = a:1 | line 1: there is no setting 'att', but at, key-store",
-                "at a:1 | line 1: 'at a:1' is no setting: write name = value",
+                "att = a:1 | line 1: unknown setting 'att'; the valid settings are at, key-store",
+                "at a:1 | line 1: 'at a:1' is not a setting: write name = value",
                 "%nat = \"a:1 # open | line 2: the value \"a:1 has no closing quote",
-                "at = a:1%n%nat = b:1 | line 3, at was set before, in",
+                "at = a:1%n%nat = b:1 | line 3, at was already set in",
             })
     void an_error_in_a_settings_file_is_reported_with_its_line(String text, String message) throws IOException {
         Path file = file(String.format(text));
@@ -107,7 +108,7 @@ class ConnectionTest {
                 "backup --follow"
             })
     void a_command_fails_immediately_when_every_connection_is_refused(String command) throws IOException {
-        List<String> dead = LiveMembers.freeAddresses(2);
+        List<String> dead = Ports.freeAddresses(2);
         List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
         words.addAll(List.of("--at", String.join(",", dead), "--timeout", "1h"));
         if (command.startsWith("backup")) {
@@ -121,7 +122,7 @@ class ConnectionTest {
     @Test
     void a_settings_file_that_is_missing_or_not_utf8_is_reported() throws IOException {
         Path file = Files.write(directory.resolve("latin"), "# für uns".getBytes(ISO_8859_1));
-        assertThatThrownBy(() -> SettingsFile.read(file, NAMES)).hasMessageContaining("is no text in UTF-8");
+        assertThatThrownBy(() -> SettingsFile.read(file, NAMES)).hasMessageContaining("is not valid UTF-8");
         CommandOutput result =
                 paxos("members", "--config", directory.resolve("nowhere").toString());
         assertThat(result.code()).isEqualTo(2);
@@ -146,7 +147,7 @@ class ConnectionTest {
     @ValueSource(strings = {"", "0", "-1", "ten", "10x", "25h", "1e9", "0.0001"})
     void an_invalid_duration_is_rejected_with_examples(String text) {
         assertThatThrownBy(() -> Setting.ofOption("--timeout", text).duration())
-                .hasMessageStartingWith("--timeout: '" + text + "' is no time")
+                .hasMessageStartingWith("--timeout: '" + text + "' is not a duration")
                 .hasMessageContaining("500ms");
     }
 
@@ -155,9 +156,9 @@ class ConnectionTest {
         assertThat(paxos("members").err()).contains("--at HOST:PORT");
         assertThat(paxos("members", "--at", "db1").err()).contains("'db1' has no port");
         assertThat(paxos("members", "--at", "db1:7001", "--key", "a.key").err())
-                .contains("--key is given, and certificate is not");
+                .contains("--key is given, but certificate is not");
         assertThat(paxos("members", "--at", "db1:7001", "--key-store", "a.p12").err())
-                .contains("--key-store is given, and password-file is not");
+                .contains("--key-store is given, but password-file is not");
         String nowhere = directory.resolve("a.pem").toString();
         CommandOutput result =
                 paxos("members", "--at", "db1:7001", "--certificate", nowhere, "--key", nowhere, "--trust", nowhere);
@@ -169,8 +170,8 @@ class ConnectionTest {
     void an_unknown_command_or_option_gets_a_suggestion() {
         CommandOutput result = paxos("membres", "--at", "db1:7001");
         assertThat(result.code()).isEqualTo(2);
-        assertThat(result.err()).contains("'membres'", "do you mean members? 'paxos --help' tells all");
+        assertThat(result.err()).contains("'membres'", "do you mean members? See 'paxos --help'");
         assertThat(paxos("members", "--jsn").err()).contains("do you mean --json?");
-        assertThat(paxos().err()).contains("say which command: ", "members", "verify");
+        assertThat(paxos().err()).contains("specify a command: ", "members", "verify");
     }
 }

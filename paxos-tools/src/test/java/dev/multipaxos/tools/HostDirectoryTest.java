@@ -57,7 +57,10 @@ class HostDirectoryTest {
         assertThat(paxos("dump", place).out())
                 .contains("group 1 State up to slot 7, 5 bytes", "group 2 Refusal its copy differs");
         assertThat(paxos("inspect", place).out())
-                .contains("founded as a PaxosHost", "chosen up to slot 7, trimmed up to slot 7", "has left this host");
+                .contains(
+                        "bootstrapped as a PaxosHost",
+                        "chosen up to slot 7, trimmed up to slot 7",
+                        "has left this host");
     }
 
     @Test

@@ -3,6 +3,8 @@ package dev.multipaxos.tools;
 import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,17 +29,17 @@ class MembersCommandTest {
     @TempDir
     private static Path directory;
 
-    private static LiveMembers live;
+    private static Cluster cluster;
 
     @BeforeAll
-    static void start() throws IOException {
-        live = new LiveMembers(directory, 3);
-        live.node(1).propose(1L, Duration.ofSeconds(60)).join(); // Waits for a leader.
+    static void start() {
+        cluster = new Cluster(3).overTcp().onFiles(directory).startAll();
+        cluster.node(1).propose(1L, Duration.ofSeconds(60)).join(); // Waits for a leader.
     }
 
     @AfterAll
     static void end() {
-        live.close();
+        cluster.close();
     }
 
     private static CommandOutput members(String... more) {
@@ -45,7 +47,7 @@ class MembersCommandTest {
         System.arraycopy(more, 0, all, 1, more.length);
         all[0] = "members";
         all[more.length + 1] = "--at";
-        all[more.length + 2] = live.addresses.get(0);
+        all[more.length + 2] = cluster.address(1);
         all[more.length + 3] = "--timeout";
         all[more.length + 4] = LONG;
         return paxos(all);
@@ -56,34 +58,34 @@ class MembersCommandTest {
         CommandOutput result = members();
         assertThat(result.code()).as(result.err()).isZero();
         for (int id = 1; id <= 3; id++) {
-            assertThat(result.out()).contains(id + "  " + live.addresses.get(id - 1));
+            assertThat(result.out()).contains(id + "  " + cluster.address(id));
         }
         assertThat(members("--json").out())
-                .startsWith("{\"members\":[{\"id\":1,\"address\":\"" + live.addresses.get(0) + "\"},")
+                .startsWith("{\"members\":[{\"id\":1,\"address\":\"" + cluster.address(1) + "\"},")
                 .endsWith(",\"settled\":true}" + System.lineSeparator());
     }
 
     @Test
-    void the_at_option_accepts_a_pasted_member_list_with_a_dead_member() throws IOException {
-        String dead = LiveMembers.freeAddresses(1).get(0);
+    void the_at_option_accepts_a_pasted_member_list_with_a_dead_member() {
+        String dead = Ports.freeAddresses(1).get(0);
         CommandOutput result =
-                paxos("members", "--at", " 9=" + dead + " , 2=" + live.addresses.get(1) + " ", "--timeout", LONG);
+                paxos("members", "--at", " 9=" + dead + " , 2=" + cluster.address(2) + " ", "--timeout", LONG);
         assertThat(result.code()).as(result.err()).isZero();
-        assertThat(result.out()).contains("2  " + live.addresses.get(1));
+        assertThat(result.out()).contains("2  " + cluster.address(2));
     }
 
     @Test
     void the_addresses_can_come_from_a_settings_file() throws IOException {
         Path file = directory.resolve("my settings.txt");
-        Files.writeString(file, "\uFEFF# ours\r\n At = " + live.addresses.get(2) + " \r\ntimeout: 1m\r\n");
+        Files.writeString(file, "\uFEFF# ours\r\n At = " + cluster.address(3) + " \r\ntimeout: 1m\r\n");
         CommandOutput result = paxos("members", "--config", file.toString());
         assertThat(result.code()).as(result.err()).isZero();
-        assertThat(result.out()).contains("3  " + live.addresses.get(2));
+        assertThat(result.out()).contains("3  " + cluster.address(3));
     }
 
     @Test
-    void unreachable_members_are_listed_with_the_reason() throws IOException {
-        List<String> dead = LiveMembers.freeAddresses(2);
+    void unreachable_members_are_listed_with_the_reason() {
+        List<String> dead = Ports.freeAddresses(2);
         CommandOutput result = paxos("members", "--at", String.join(",", dead), "--timeout", "300ms");
         assertThat(result.code()).isEqualTo(3);
         assertThat(result.out()).isEmpty();
@@ -96,7 +98,7 @@ class MembersCommandTest {
     void an_impossible_change_is_rejected_with_the_reason() {
         CommandOutput result = members("remove", "9");
         assertThat(result.code()).isEqualTo(1);
-        assertThat(result.err()).contains("node 9 is no member");
+        assertThat(result.err()).contains("node 9 is not a member");
         assertThat(members("replace", "3", "3").code()).isEqualTo(2);
         assertThat(members("add", "4", "--quorums", "3").code()).isEqualTo(2);
     }
@@ -104,8 +106,8 @@ class MembersCommandTest {
     /** Runs last, because the other tests need the original three members. */
     @Test
     @Order(Integer.MAX_VALUE)
-    void a_member_is_replaced() throws IOException {
-        live.join(4);
+    void a_member_is_replaced() {
+        cluster.join(4, cluster.address(1), cluster.address(2), cluster.address(3));
         CommandOutput result = members("replace", "3", "4", "--json", "--again", "77");
         assertThat(result.code()).as(result.err()).isZero();
         assertThat(result.out().strip()).isEqualTo("{\"change\":77,\"members\":[1,2,4]}");

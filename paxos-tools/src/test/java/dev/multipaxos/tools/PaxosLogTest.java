@@ -210,7 +210,7 @@ class PaxosLogTest {
         CommandOutput result = on("verify");
         assertThat(result.code()).isEqualTo(1);
         assertThat(result.out())
-                .contains(first.getFileName() + ": offset " + offset + ": the record is not what was written")
+                .contains(first.getFileName() + ": offset " + offset + ": the record differs from what was written")
                 .contains("DAMAGED: 2 segments");
         assertThat(on("verify", "--json").out())
                 .contains("\"whole\":false")
@@ -268,7 +268,7 @@ class PaxosLogTest {
         flip(snapshot, 70_000);
         assertThat(on("verify").code()).isEqualTo(1);
         assertThat(on("verify").out())
-                .contains(snapshot.getFileName() + ": offset 65604: the chunk is not what was written");
+                .contains(snapshot.getFileName() + ": offset 65604: the chunk differs from what was written");
     }
 
     @Test
@@ -338,7 +338,7 @@ class PaxosLogTest {
             assertThat(lock).isNotNull();
             CommandOutput result = on("verify");
             assertThat(result.code()).isEqualTo(2);
-            assertThat(result.err()).contains("is used by a node").contains("--in-use");
+            assertThat(result.err()).contains("is in use by a node").contains("--in-use");
             assertThat(on("verify", "--in-use").code()).isZero();
         }
         assertThat(on("verify").code()).isZero();
@@ -347,7 +347,7 @@ class PaxosLogTest {
     @Test
     void invalid_arguments_are_rejected() {
         assertThat(paxosLog("verify", temporary.toString()).code()).isEqualTo(2);
-        assertThat(paxosLog("verify", temporary.toString()).err()).contains("is not the directory of a storage");
+        assertThat(paxosLog("verify", temporary.toString()).err()).contains("is not a storage directory");
         assertThat(paxosLog("verify", temporary.resolve("nowhere").toString()).err())
                 .contains("is not a directory");
         assertThat(Files.exists(temporary.resolve("nowhere"))).isFalse();

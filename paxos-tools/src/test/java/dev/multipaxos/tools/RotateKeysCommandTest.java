@@ -6,13 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.Snapshot;
-import dev.multipaxos.StateMachine;
+import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -24,21 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 class RotateKeysCommandTest {
-
-    private static final class Echo implements StateMachine<Long, Long> {
-        @Override
-        public Long apply(Context at, Long command) {
-            return command;
-        }
-
-        @Override
-        public Snapshot snapshot() {
-            return out -> {};
-        }
-
-        @Override
-        public void restore(InputStream in) {}
-    }
 
     @TempDir
     private Path files;
@@ -53,10 +37,10 @@ class RotateKeysCommandTest {
 
     @Test
     void an_idle_member_and_a_witness_finish_a_rotation_and_fail_without_their_keys() throws IOException {
-        List<String> addresses = LiveMembers.freeAddresses(2);
+        List<String> addresses = Ports.freeAddresses(2);
         String at = addresses.get(0);
         Path keys = Files.writeString(files.resolve("keys"), "old " + "1".repeat(64) + "\n");
-        try (var member = start(PaxosNode.builder(new Echo(), Codec.int64(), Codec.int64()), 1, addresses);
+        try (var member = start(PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64()), 1, addresses);
                 var witness = start(PaxosNode.witness(), 2, addresses)) {
             member.propose(1L, Duration.ofSeconds(60)).join();
             Files.writeString(keys, "new " + "2".repeat(64) + "\n", StandardOpenOption.APPEND);

@@ -3,7 +3,7 @@ package dev.multipaxos.tools;
 import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
+import dev.multipaxos.fixtures.Cluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
@@ -20,28 +20,28 @@ class StatusCommandTest {
     @TempDir
     private Path directory;
 
-    private LiveMembers live;
+    private Cluster cluster;
 
     @BeforeEach
-    void start() throws IOException {
-        live = new LiveMembers(directory, 3);
-        live.node(1).propose(1L, Duration.ofSeconds(60)).join(); // Waits for a leader.
+    void start() {
+        cluster = new Cluster(3).overTcp().onFiles(directory).startAll();
+        cluster.node(1).propose(1L, Duration.ofSeconds(60)).join(); // Waits for a leader.
     }
 
     @AfterEach
     void end() {
-        live.close();
+        cluster.close();
     }
 
     private CommandOutput ask(String... words) {
-        return paxos(Stream.concat(Stream.of(words), Stream.of("--at", live.addresses.get(0), "--timeout", "60"))
+        return paxos(Stream.concat(Stream.of(words), Stream.of("--at", cluster.address(1), "--timeout", "60"))
                 .toArray(String[]::new));
     }
 
     private int leader() {
-        return live.node(1)
+        return cluster.node(1)
                 .propose(1L)
-                .thenApply(sum -> live.node(1).status().leader())
+                .thenApply(sum -> cluster.node(1).status().leader())
                 .join();
     }
 
@@ -53,9 +53,9 @@ class StatusCommandTest {
         }
         assertThat(result.out()).startsWith("safe to stop one more of the members [1, 2, 3]");
         assertThat(ask("safe-to-stop", "1,2").code()).isEqualTo(1);
-        assertThat(ask("safe-to-stop", "9").err()).contains("node 9 is no member");
+        assertThat(ask("safe-to-stop", "9").err()).contains("node 9 is not a member");
 
-        live.node(3).close();
+        cluster.node(3).close();
         result = ask("safe-to-stop", "2");
         assertThat(result.code()).isEqualTo(1);
         assertThat(result.out()).contains("NOT SAFE", "2 must not be stopped", "3 is unavailable");
@@ -64,10 +64,10 @@ class StatusCommandTest {
 
     @Test
     void a_change_without_a_quorum_ends_after_the_timeout() {
-        live.node(2).close();
-        live.node(3).close();
+        cluster.node(2).close();
+        cluster.node(3).close();
         CommandOutput result =
-                paxos("members", "remove", "3", "--at", live.addresses.get(0), "--timeout", "2", "--within", "1h");
+                paxos("members", "remove", "3", "--at", cluster.address(1), "--timeout", "2", "--within", "1h");
         assertThat(result.code()).isEqualTo(3);
         assertThat(result.err()).contains("no leader was found", "--again");
     }
@@ -85,21 +85,21 @@ class StatusCommandTest {
         CommandOutput taken = ask("snapshot", "2,3", "--json");
         assertThat(taken.code()).as(taken.err()).isZero();
         assertThat(taken.out().lines()).hasSize(2).first().asString().startsWith("{\"member\":2,\"slot\":");
-        assertThat(live.node(2).status().snapshot().slot()).isPositive();
+        assertThat(cluster.node(2).status().snapshot().slot()).isPositive();
 
-        assertThat(ask("snapshot", "9").err()).contains("node 9 is no member; the members are [1, 2, 3]");
+        assertThat(ask("snapshot", "9").err()).contains("node 9 is not a member; the members are [1, 2, 3]");
         assertThat(ask("transfer", "9").code()).isEqualTo(1);
 
-        live.node(3).close();
+        cluster.node(3).close();
         result = ask("status");
         assertThat(result.code()).isEqualTo(1);
         assertThat(result.out().lines())
                 .anySatisfy(line -> assertThat(line)
-                        .startsWith("1  " + live.addresses.get(0) + "  ")
+                        .startsWith("1  " + cluster.address(1) + "  ")
                         .contains("  slot "))
-                .anySatisfy(line -> assertThat(line).startsWith("3  " + live.addresses.get(2) + "  does not answer: "));
+                .anySatisfy(line -> assertThat(line).startsWith("3  " + cluster.address(3) + "  does not respond: "));
         assertThat(ask("status", "--json").out())
-                .contains("{\"id\":1,\"address\":\"" + live.addresses.get(0) + "\",\"answers\":true,\"role\":")
-                .contains("\"address\":\"" + live.addresses.get(2) + "\",\"answers\":false,\"trouble\":");
+                .contains("{\"id\":1,\"address\":\"" + cluster.address(1) + "\",\"answers\":true,\"role\":")
+                .contains("\"address\":\"" + cluster.address(3) + "\",\"answers\":false,\"trouble\":");
     }
 }

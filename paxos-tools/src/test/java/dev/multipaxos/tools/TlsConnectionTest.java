@@ -4,6 +4,7 @@ import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
@@ -51,8 +52,10 @@ class TlsConnectionTest {
         sign("node", "node/1");
         sign("operator", "client/operator");
         Tls tls = Tls.pem(files.resolve("node.pem"), files.resolve("node.key"), files.resolve("ca.pem"));
-        try (LiveMembers live = new LiveMembers(files, 1, NettyTransport.tls(tls))) {
-            String at = live.addresses.get(0);
+        try (Cluster cluster = new Cluster(1).overTcp().onFiles(files)) {
+            cluster.customizer = (id, builder) -> builder.transport(NettyTransport.tls(tls));
+            cluster.startAll();
+            String at = cluster.address(1);
             Path settings = Files.writeString(
                     files.resolve("settings"),
                     "at = " + at + "\ntimeout = 60\ncertificate = operator.pem\nkey = operator.key\ntrust = ca.pem\n");

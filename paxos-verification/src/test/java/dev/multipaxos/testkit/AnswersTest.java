@@ -128,12 +128,12 @@ class AnswersTest {
                         .isInstanceOf(CompletionException.class)
                         .cause()
                         .isInstanceOf(OutcomeUnknown.class)
-                        .hasMessageContaining("the command was executed, but apply answered null");
+                        .hasMessageContaining("the command was executed, but apply returned null");
             }
             assertThatThrownBy(() -> service.client.propose("eel").join())
                     .cause()
                     .isInstanceOf(OutcomeUnknown.class)
-                    .hasMessageContaining("the command was executed, but apply answered null");
+                    .hasMessageContaining("the command was executed, but apply returned null");
             assertThat(service.client.propose("elk").join()).isEqualTo(Bytes.utf8("eel"));
             assertThat(service.node(2).propose("3y").join()).isEqualTo(Bytes.utf8("3x"));
         }
@@ -172,7 +172,7 @@ class AnswersTest {
             assertThatThrownBy(() -> service.node(2).propose("one").join())
                     .cause()
                     .isInstanceOf(OutcomeUnknown.class)
-                    .hasMessageContaining("the codec of answers threw for what apply answered");
+                    .hasMessageContaining("the result codec threw for the value that apply returned");
             assertThatThrownBy(() -> service.node(3).propose("owl!").join())
                     .cause()
                     .isInstanceOf(NoClassDefFoundError.class);
@@ -221,7 +221,7 @@ class AnswersTest {
         try (Service<String, String> service = service(AnswersTest::asIs, Codec.utf8())) {
             assertThatThrownBy(() -> service.node(1).propose(asIs(null)))
                     .isInstanceOf(NullPointerException.class)
-                    .hasMessage("null is no text, and cannot be proposed");
+                    .hasMessage("the utf8 codec cannot encode null, so null cannot be proposed");
             assertThatThrownBy(() -> service.client.propose(asIs(null))).isInstanceOf(NullPointerException.class);
             assertThat(service.client.propose("cat").join()).isNull();
         }

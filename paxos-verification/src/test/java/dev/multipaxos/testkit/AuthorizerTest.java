@@ -9,7 +9,7 @@ import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.spi.Authorizer;
@@ -50,7 +50,7 @@ class AuthorizerTest {
             }
             return client.isEmpty() && permitted.contains(action);
         };
-        return PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
+        return PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                 .storage(new MemoryStorage())
                 .transport(NettyTransport.tcp().withAuthorizer(authorizer));
     }
@@ -123,7 +123,7 @@ class AuthorizerTest {
         fails = true;
         try (PaxosNode<Long, Long> node = started();
                 PaxosClient<Long, Long> client = client(addresses[0])) {
-            String why = "the authorizer of this member fails over a client without a name: no list of clients";
+            String why = "the authorizer of this member failed for a client without a name: no list of clients";
             refuses(() -> client.propose(1L).join(), PaxosException.NotExecuted.class, why);
             refuses(() -> client.read(Consistency.LINEARIZABLE, 0L).join(), PaxosException.QueryFailed.class, why);
             refuses(() -> client.members().add(7).future().join(), PaxosException.NotExecuted.class, why);

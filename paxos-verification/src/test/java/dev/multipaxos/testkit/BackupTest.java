@@ -16,6 +16,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
@@ -59,7 +60,7 @@ class BackupTest {
     }
 
     private static Service<Long, Long> service() throws IOException {
-        return new Service<>(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
+        return new Service<>(Counter::new, id -> Codec.int64(), Codec.int64());
     }
 
     private FileStorage storage(String directory) {
@@ -76,7 +77,7 @@ class BackupTest {
     }
 
     private PaxosNode<Long, Long> start(int node, Membership members, int alpha) {
-        PaxosNode<Long, Long> started = PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
+        PaxosNode<Long, Long> started = PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                 .member(node, members)
                 .limits(Limits.defaults().withAlpha(alpha))
                 .storage(storage("node-" + node))
@@ -87,7 +88,7 @@ class BackupTest {
     }
 
     private long sum(PaxosNode<Long, Long> node) {
-        return node.reader(Cluster.Counter.class)
+        return node.reader(Counter.class)
                 .read(Consistency.LINEARIZABLE, counter -> counter.sum)
                 .join();
     }
@@ -96,7 +97,7 @@ class BackupTest {
     void a_backup_is_restored_into_a_cluster_with_different_members_and_limits() throws Exception {
         Path file = root.resolve("backup");
         long before;
-        try (Service<Long, Long> service = Service.steady(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
+        try (Service<Long, Long> service = Service.steady(Counter::new, id -> Codec.int64(), Codec.int64());
                 Operator operator = Operator.start(NettyTransport.tcp());
                 OutputStream out = Files.newOutputStream(file)) {
             service.client.propose(40L).join();
@@ -162,7 +163,7 @@ class BackupTest {
             another.client.propose(1L).join();
             assertThatThrownBy(
                             () -> operator.follow(backups, List.of(another.address(1)), Duration.ofDays(1), news -> {}))
-                    .hasMessageContaining("is of another cluster than the backups in");
+                    .hasMessageContaining("belongs to a different cluster than the backups in");
         }
 
         Membership alone = members(1);
@@ -353,7 +354,7 @@ class BackupTest {
     void an_unverified_snapshot_of_a_survivor_takes_precedence_over_its_votes() throws Exception {
         Membership alone = members(1);
         MemoryStorage others = new MemoryStorage();
-        try (PaxosNode<Long, Long> node = start(new Cluster.Counter(), alone, others)) {
+        try (PaxosNode<Long, Long> node = start(new Counter(), alone, others)) {
             add(node, 5);
             node.snapshot().join();
         }
@@ -385,7 +386,7 @@ class BackupTest {
             assertThat(restoration.slot()).isEqualTo(id.slot());
             restoration.restore(1, alone, "the others are gone", storage);
         }
-        try (PaxosNode<Long, Long> node = start(new Cluster.Counter(), alone, storage)) {
+        try (PaxosNode<Long, Long> node = start(new Counter(), alone, storage)) {
             assertThat(sum(node)).isEqualTo(5);
         }
     }
@@ -397,16 +398,16 @@ class BackupTest {
         List<String> seed = List.of(alone.members().get(0).address());
         Path first = root.resolve("first");
         try (Operator operator = Operator.start(NettyTransport.tcp())) {
-            try (PaxosNode<Long, Long> node = start(new Cluster.Counter(), alone, new MemoryStorage())) {
+            try (PaxosNode<Long, Long> node = start(new Counter(), alone, new MemoryStorage())) {
                 add(node, 1);
                 long slot =
                         operator.backUp(seed, first, BackupOptions.defaults()).slot();
                 Files.move(first, root.resolve(String.format(Locale.ROOT, "backup-%019d.paxos", slot)));
             }
-            try (PaxosNode<Long, Long> node = start(new Cluster.Counter(), alone, new MemoryStorage())) {
+            try (PaxosNode<Long, Long> node = start(new Counter(), alone, new MemoryStorage())) {
                 add(node, 5);
                 assertThatThrownBy(() -> operator.follow(root, seed, Duration.ofDays(1), news -> {}))
-                        .hasMessageContaining("is of another cluster than the backups in");
+                        .hasMessageContaining("belongs to a different cluster than the backups in");
             }
         }
         assertThat(files(root, "log-")).isEmpty();
@@ -443,15 +444,15 @@ class BackupTest {
                 .start();
     }
 
-    private static OwnStoreTest.Sum ownStore() {
-        return new OwnStoreTest.Sum(new OwnStoreTest.Committed(0, 0, Map.of()));
+    private static OwnStoreTest.DurableCounter ownStore() {
+        return new OwnStoreTest.DurableCounter(new OwnStoreTest.Committed(0, 0, Map.of()));
     }
 
     @Test
     void a_durable_state_machine_must_start_with_an_empty_store_after_a_restore() throws Exception {
         Membership alone = members(1);
         Path file = root.resolve("backup");
-        OwnStoreTest.Sum old = ownStore();
+        OwnStoreTest.DurableCounter old = ownStore();
         try (PaxosNode<Long, Long> node = start(old, alone, new MemoryStorage());
                 Operator operator = Operator.start(NettyTransport.tcp());
                 OutputStream out = Files.newOutputStream(file)) {
@@ -465,7 +466,7 @@ class BackupTest {
         try (Restoration restoration = Restoration.ofBackup(file)) {
             restoration.restore(1, alone, "again", storage);
         }
-        assertThatThrownBy(() -> start(new OwnStoreTest.Sum(old.durable), alone, storage))
+        assertThatThrownBy(() -> start(new OwnStoreTest.DurableCounter(old.durable), alone, storage))
                 .hasMessageContainingAll("own store does not belong to", "start with an empty one");
         try (PaxosNode<Long, Long> node = start(ownStore(), alone, storage)) {
             assertThat(node.propose(0L).join()).isEqualTo(40);
@@ -492,8 +493,10 @@ class BackupTest {
         Files.write(file, Arrays.copyOf(whole, whole.length - 1));
         refusesToRestore(file, alone);
         Files.write(file, whole);
-        assertThatThrownBy(() -> Restoration.ofBackup(file, 1)).hasMessageContaining("and nothing older");
-        assertThatThrownBy(() -> Restoration.ofBackup(file, Instant.EPOCH)).hasMessageContaining("and nothing older");
+        assertThatThrownBy(() -> Restoration.ofBackup(file, 1))
+                .hasMessageContaining("so an earlier state cannot be restored");
+        assertThatThrownBy(() -> Restoration.ofBackup(file, Instant.EPOCH))
+                .hasMessageContaining("so an earlier state cannot be restored");
         try (Restoration restoration = Restoration.ofBackup(file)) {
             assertThatThrownBy(() -> restoration.restore(2, alone, " ", storage("node-2")))
                     .isInstanceOf(PaxosException.InvalidConfiguration.class)

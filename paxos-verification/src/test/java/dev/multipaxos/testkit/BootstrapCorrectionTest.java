@@ -11,6 +11,7 @@ import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.wire.BootstrapConfig;
@@ -62,7 +63,7 @@ class BootstrapCorrectionTest {
     }
 
     private PaxosNode<Long, Long> start(int id, Membership founders, DurableStorage storage) {
-        PaxosNode<Long, Long> node = PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
+        PaxosNode<Long, Long> node = PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                 .member(id, founders)
                 .storage(storage)
                 .transport(network.transport(id))
@@ -123,9 +124,9 @@ class BootstrapCorrectionTest {
         limits = Limits.defaults().withValueBytes(3 << 20);
         assertThatThrownBy(() -> start(1, members(2, 7_000), FileStorage.at(place)))
                 .isInstanceOf(PaxosException.StartFailed.class)
-                .hasMessageContaining("Limits.valueBytes 1048576 at the founding, 3145728 now; "
-                        + "member 2 none at the founding, db2:7002 now. ")
-                .hasMessageContaining("Start the node with what the cluster was founded with");
+                .hasMessageContaining("Limits.valueBytes 1048576 at bootstrap, 3145728 now; "
+                        + "member 2 none at bootstrap, db2:7002 now. ")
+                .hasMessageContaining("Start the node with the original configuration");
 
         limits = Limits.defaults();
         assertServes(start(1, members(1, 7_000), FileStorage.at(place)), 2);
@@ -139,7 +140,7 @@ class BootstrapCorrectionTest {
         closeAll();
 
         assertThatThrownBy(() -> start(1, members(2, 7_000), storage))
-                .hasMessageContaining("Start the node with what the cluster was founded with");
+                .hasMessageContaining("Start the node with the original configuration");
         assertServes(start(1, members(1, 7_000), storage), 2);
     }
 
@@ -254,7 +255,7 @@ class BootstrapCorrectionTest {
         }
         Membership list = Membership.of("1=localhost:7401", "2=localhost:7402", "3=localhost:7403");
         assertThatThrownBy(() -> start(1, members(3, 7_000), FileStorage.at(place)))
-                .hasMessageContaining("member 1 127.0.0.1:7401 at the founding, db1:7001 now");
+                .hasMessageContaining("member 1 127.0.0.1:7401 at bootstrap, db1:7001 now");
 
         PaxosNode<Long, Long> one = start(1, list, FileStorage.at(place));
         assertThat(one.status().snapshot().slot()).isEqualTo(107);

@@ -14,6 +14,7 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.storage.FileStorage;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -230,7 +231,7 @@ class CallbacksTest {
         Codec<Long> answers = Codec.of(answer -> Codec.int64().encode(answer).toArray(), bytes -> {
             throw new NoClassDefFoundError("of an answer");
         });
-        try (PaxosNode<Long, Long> node = PaxosNode.builder(new Cluster.Counter(), Codec.int64(), answers)
+        try (PaxosNode<Long, Long> node = PaxosNode.builder(new Counter(), Codec.int64(), answers)
                 .member(1, Membership.of("1=local:1"))
                 .storage(new MemoryStorage())
                 .transport(new LocalNetwork(1).transport(1))
@@ -423,13 +424,13 @@ class CallbacksTest {
         node.snapshot();
         await(writes);
         node.close();
-        assertThatThrownBy(() -> start(new Cluster.Counter(), directory))
+        assertThatThrownBy(() -> start(new Counter(), directory))
                 .isInstanceOf(PaxosException.StartFailed.class)
                 .hasMessageContaining(directory.toString());
         go.countDown();
         Cluster.await(() -> {
             try {
-                start(new Cluster.Counter(), directory).close();
+                start(new Counter(), directory).close();
                 return true;
             } catch (PaxosException.StartFailed e) {
                 return false;
@@ -457,7 +458,7 @@ class CallbacksTest {
             Callable<ClassLoader> loader = () -> Thread.currentThread().getContextClassLoader();
             seen.add(cluster.node(1).read(Consistency.LOCAL, () -> call(loader)).join());
             seen.add(whenFailed(cluster, loader).join());
-            assertThat(seen).hasSize(3).containsOnly(Cluster.Counter.class.getClassLoader());
+            assertThat(seen).hasSize(3).containsOnly(Counter.class.getClassLoader());
         }
     }
 }

@@ -328,7 +328,7 @@ class ClientServiceTest {
             client.submit(new Command(Command.Kind.APPLY, session, 1, 1, Bytes.wrap(new byte[(1 << 20) + 1])));
             Result refused = client.receiveResults(1).get(0);
             assertThat(refused.status()).isEqualTo(Status.REFUSED);
-            assertThat(refused.payload().toUtf8()).contains("larger than the cluster takes, 1048576");
+            assertThat(refused.payload().toUtf8()).contains("larger than the cluster's limit of 1048576");
             Command[] many = new Command[11];
             for (int i = 0; i < many.length; i++) {
                 many[i] = add(session, i + 1, 1);
@@ -448,7 +448,7 @@ class ClientServiceTest {
             assertThat(ask(cluster, changeRequest)).isEqualTo(progress);
             assertThat(ask(cluster, new ChangeRequest(78, 0, Set.of(dead), Set.of(), 0, 0))
                             .why())
-                    .contains("is no member");
+                    .contains("is not a member");
         }
     }
 }

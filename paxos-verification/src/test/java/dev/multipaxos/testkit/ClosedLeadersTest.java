@@ -67,7 +67,7 @@ class ClosedLeadersTest {
                 assertThatThrownBy(
                                 () -> cluster.node(asked).transferLeadership(7).join())
                         .hasCauseInstanceOf(PaxosException.Unavailable.class)
-                        .hasMessageContaining("node 7 is no member");
+                        .hasMessageContaining("node 7 is not a member");
             }
             assertThatThrownBy(() -> cluster.node(leader).transferLeadership(0))
                     .isInstanceOf(IllegalArgumentException.class);
@@ -77,7 +77,7 @@ class ClosedLeadersTest {
                     () -> !cluster.node(leader).status().peers().connected().contains(away));
             assertThatThrownBy(
                             () -> cluster.node(leader).transferLeadership(away).join())
-                    .hasMessageContaining("nodes [" + away + "] cannot be reached");
+                    .hasMessageContaining("nodes [" + away + "] cannot take over: they cannot be reached");
             assertThat(cluster.node(leader).propose(1L).join()).isEqualTo(1);
         }
     }

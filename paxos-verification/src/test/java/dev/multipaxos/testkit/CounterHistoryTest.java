@@ -2,6 +2,7 @@ package dev.multipaxos.testkit;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.testkit.history.LinearizabilityChecker;
 import dev.multipaxos.testkit.history.Recorder;
 import dev.multipaxos.testkit.history.Specification;
@@ -30,8 +31,7 @@ class CounterHistoryTest {
                     calls.add(recorder.record(
                             id,
                             0L,
-                            () -> node.reader(Cluster.Counter.class)
-                                    .read(Consistency.LINEARIZABLE, counter -> counter.sum)));
+                            () -> node.reader(Counter.class).read(Consistency.LINEARIZABLE, counter -> counter.sum)));
                 });
                 if (round == 10) {
                     cluster.crash(leader); // Its pending requests have an unknown outcome.

@@ -3,16 +3,14 @@ package dev.multipaxos.testkit;
 import static dev.multipaxos.fixtures.Cluster.LONG;
 import static dev.multipaxos.fixtures.Cluster.await;
 import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static dev.multipaxos.testkit.SnapshotSupport.ON_DEMAND;
+import static dev.multipaxos.testkit.SnapshotSupport.recordSnapshots;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.Codec;
 import dev.multipaxos.Limits;
-import dev.multipaxos.Membership;
-import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.Retention;
-import dev.multipaxos.StateMachine;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.DurableStorage.DamageListener;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
@@ -34,11 +32,6 @@ import org.junit.jupiter.api.Timeout;
 /** Tests complete nodes whose disks develop corruption while they run. */
 @Timeout(120)
 class DiskCorruptionTest {
-
-    private static final Retention ON_DEMAND = Retention.defaults()
-            .withSnapshotEveryBytes(0)
-            .withKeepBytes(1_000_000)
-            .withUnverifiedSnapshotLogBytes(0);
 
     /** A storage that reports the corruption that a test injects. */
     private static final class CorruptibleDisk implements InvocationHandler {
@@ -83,42 +76,29 @@ class DiskCorruptionTest {
         }
     }
 
-    private final LocalNetwork network = new LocalNetwork(1);
+    private final Cluster single = new Cluster(1);
+    private final Cluster cluster = new Cluster(3);
     private final CorruptibleDisk[] disks = {
         new CorruptibleDisk(), new CorruptibleDisk(), new CorruptibleDisk(), new CorruptibleDisk()
     };
-    private final PaxosNode<?, ?>[] nodes = new PaxosNode<?, ?>[4];
+
     private final Queue<Long> taken = new ConcurrentLinkedQueue<>();
 
     @AfterEach
-    void closeAll() {
-        for (PaxosNode<?, ?> node : nodes) {
-            if (node != null) {
-                node.close();
-            }
-        }
+    void close() {
+        single.close();
+        cluster.close();
     }
 
-    private PaxosNode<Long, Long> start(int id, String... members) {
-        return start(new Cluster.Counter(), id, members);
+    private PaxosNode<Long, Long> start(Cluster target, int id) {
+        return start(target, id, new Counter());
     }
 
-    private PaxosNode<Long, Long> start(StateMachine<Long, Long> machine, int id, String... members) {
-        PaxosNode<Long, Long> node = PaxosNode.builder(machine, Codec.int64(), Codec.int64())
-                .member(id, Membership.of(members))
-                .storage(disks[id].storage())
-                .transport(network.transport(id))
-                .retention(ON_DEMAND)
-                .limits(Limits.defaults().withAlpha(4).withRing(8)) // A lagging member cannot be served from memory.
-                .listener(new NodeListener() {
-                    @Override
-                    public void snapshotTaken(long slot, long bytes) {
-                        taken.add(slot);
-                    }
-                })
-                .start();
-        nodes[id] = node;
-        return node;
+    private PaxosNode<Long, Long> start(Cluster target, int id, Counter counter) {
+        target.retention = ON_DEMAND.withKeepBytes(1_000_000);
+        target.limits = Limits.defaults().withAlpha(4).withRing(8); // A lagging member cannot be served from memory.
+        target.listener = recordSnapshots(taken);
+        return target.start(id, counter, disks[id].storage());
     }
 
     private static void propose(PaxosNode<Long, Long> node, int times) {
@@ -129,7 +109,7 @@ class DiskCorruptionTest {
 
     @Test
     void journal_corruption_found_by_scrubbing_is_repaired_by_one_snapshot_and_a_trim() {
-        PaxosNode<Long, Long> node = start(1, "1=local:1");
+        PaxosNode<Long, Long> node = start(single, 1);
         propose(node, 20);
         long slot = node.snapshot().join();
         await(() -> disks[1].disk.trimmedUpTo(1) == slot);
@@ -153,7 +133,7 @@ class DiskCorruptionTest {
 
     @Test
     void a_snapshot_that_scrubbing_finds_corrupt_is_taken_again() {
-        PaxosNode<Long, Long> node = start(1, "1=local:1");
+        PaxosNode<Long, Long> node = start(single, 1);
         propose(node, 20);
         long slot = node.snapshot().join();
         disks[1].listener().snapshotDamaged(new SnapshotStore.Id(1, slot - 1, 7, 7)); // Already replaced.
@@ -168,7 +148,7 @@ class DiskCorruptionTest {
 
     @Test
     void a_failed_repair_is_retried_without_another_report() {
-        PaxosNode<Long, Long> node = start(1, "1=local:1");
+        PaxosNode<Long, Long> node = start(single, 1);
         propose(node, 20);
         long slot = node.snapshot().join();
         disks[1].disk.failNextSnapshot("no space left on device");
@@ -179,8 +159,9 @@ class DiskCorruptionTest {
 
     @Test
     void a_durable_state_machine_needs_no_snapshot_to_trim_a_corrupt_journal() {
-        OwnStoreTest.Sum machine = new OwnStoreTest.Sum(new OwnStoreTest.Committed(0, 0, Map.of()));
-        PaxosNode<Long, Long> node = start(machine, 1, "1=local:1");
+        OwnStoreTest.DurableCounter machine =
+                new OwnStoreTest.DurableCounter(new OwnStoreTest.Committed(0, 0, Map.of()));
+        PaxosNode<Long, Long> node = start(single, 1, machine);
         propose(node, 40);
         long stored = machine.durableSlot();
         assertThat(disks[1].held(stored)).isEqualTo(stored);
@@ -194,10 +175,9 @@ class DiskCorruptionTest {
 
     @Test
     void a_node_with_an_unreadable_journal_sends_a_snapshot_instead_and_keeps_running() {
-        String[] members = {"1=local:1", "2=local:2", "3=local:3"};
-        PaxosNode<Long, Long> one = start(1, members);
-        PaxosNode<Long, Long> two = start(2, members);
-        PaxosNode<Long, Long> three = start(3, members);
+        PaxosNode<Long, Long> one = start(cluster, 1);
+        PaxosNode<Long, Long> two = start(cluster, 2);
+        PaxosNode<Long, Long> three = start(cluster, 3);
         propose(three, 20);
         awaitFounded(one, two);
         MemoryStorage left = disks[3].disk.crash();
@@ -208,12 +188,12 @@ class DiskCorruptionTest {
         disks[1].unreadable = true;
         disks[2].unreadable = true;
 
-        PaxosNode<Long, Long> again = start(3, members);
+        PaxosNode<Long, Long> again = start(cluster, 3);
         await(() -> again.status().log().executedSlot() >= slot);
         await(() -> again.status().snapshot().slot() > 0); // It has received a snapshot.
         await(() -> !taken.isEmpty()); // The sender's listener may be notified after the transfer.
         propose(one, 20);
-        assertThat(nodes[1].status().failure()).isNull();
-        assertThat(nodes[2].status().failure()).isNull();
+        assertThat(one.status().failure()).isNull();
+        assertThat(two.status().failure()).isNull();
     }
 }

@@ -2,10 +2,13 @@ package dev.multipaxos.testkit;
 
 import static dev.multipaxos.fixtures.Cluster.await;
 import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static dev.multipaxos.testkit.SnapshotSupport.SMALL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
 import java.io.IOException;
@@ -17,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that encryption at rest and its key are configured for each member independently. */
 @Timeout(120)
-class EncryptedMembersTest extends SummingNodes {
+class EncryptedMembersTest {
 
     @SuppressWarnings("NullAway.Init") // JUnit sets this field.
     @TempDir
@@ -34,42 +37,50 @@ class EncryptedMembersTest extends SummingNodes {
                 .withSegmentBytes(16 << 10);
     }
 
-    private void add(int id, int times) {
+    private static void add(PaxosNode<Long, Long> node, int times) {
         for (int i = 0; i < times; i++) {
-            propose(node(id), 1);
+            node.propose(1L).join();
         }
     }
 
     @Test
     void a_lagging_member_receives_a_snapshot_from_a_member_with_a_different_key() throws Exception {
-        start(1, 3, SMALL, encrypted(1));
-        start(2, 3, SMALL, encrypted(2));
-        start(3, 3, SMALL, plain(3));
-        awaitFounded(node(1), node(2), node(3));
-        add(1, 1);
-        nodes[2].close();
-        add(1, 150);
-        await(() -> nodes[1].status().snapshot().slot() > 100);
-        nodes[3].close();
-        nodes[1].close(); // Drops the slots that node 1 holds only in memory.
-        start(1, 3, SMALL, encrypted(1));
-        start(2, 3, SMALL, encrypted(2));
-        add(2, 1);
-        await(() -> sums[1].sum == 152 && sums[2].sum == 152);
-        assertThat(sums[2].applied).as("the other commands came in a snapshot").isLessThan(100);
-        start(3, 3, SMALL, encrypted(3)); // Enables encryption on existing data.
-        await(() -> sums[3].sum == 152);
+        try (Cluster cluster = new Cluster(3)) {
+            cluster.retention = SMALL;
+            cluster.start(1, encrypted(1));
+            cluster.start(2, encrypted(2));
+            cluster.start(3, plain(3));
+            awaitFounded(cluster.node(1), cluster.node(2), cluster.node(3));
+            add(cluster.node(1), 1);
+            cluster.node(2).close();
+            add(cluster.node(1), 150);
+            await(() -> cluster.node(1).status().snapshot().slot() > 100);
+            cluster.node(3).close();
+            cluster.node(1).close(); // Drops the slots that node 1 holds only in memory.
+            cluster.start(1, encrypted(1));
+            cluster.start(2, encrypted(2));
+            add(cluster.node(2), 1);
+            await(() -> cluster.counter(1).sum == 152 && cluster.counter(2).sum == 152);
+            assertThat(cluster.counter(2).applied)
+                    .as("the other commands came in a snapshot")
+                    .isLessThan(100);
+            cluster.start(3, encrypted(3)); // Enables encryption on existing data.
+            await(() -> cluster.counter(3).sum == 152);
+        }
     }
 
     @Test
     void a_start_without_the_key_fails_and_names_the_key() throws Exception {
-        start(1, 1, SMALL, encrypted(1));
-        add(1, 1);
-        nodes[1].close();
-        assertThatThrownBy(() -> start(1, 1, SMALL, plain(1)))
-                .isInstanceOf(PaxosException.StartFailed.class)
-                .hasMessageContaining("is encrypted with key 'of-1', and the storage was opened without keys");
-        start(1, 1, SMALL, encrypted(1));
-        assertThat(propose(node(1), 1)).isEqualTo(2);
+        try (Cluster cluster = new Cluster(1)) {
+            cluster.retention = SMALL;
+            cluster.start(1, encrypted(1));
+            add(cluster.node(1), 1);
+            cluster.node(1).close();
+            assertThatThrownBy(() -> cluster.start(1, plain(1)))
+                    .isInstanceOf(PaxosException.StartFailed.class)
+                    .hasMessageContaining("is encrypted with key 'of-1', and the storage was opened without keys");
+            cluster.start(1, encrypted(1));
+            assertThat(cluster.node(1).propose(1L).join()).isEqualTo(2);
+        }
     }
 }

@@ -9,7 +9,7 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateReader;
 import dev.multipaxos.fixtures.Cluster;
-import dev.multipaxos.fixtures.Cluster.Counter;
+import dev.multipaxos.fixtures.Counter;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -52,7 +52,7 @@ class FreshnessTest {
                             .join())
                     .cause()
                     .isInstanceOf(PaxosException.Unavailable.class)
-                    .hasMessageContaining("has executed up to slot ")
+                    .hasMessageContaining("has only executed up to slot ")
                     .hasMessageContaining("the bookmark names slot " + far.slot());
         }
     }
@@ -108,7 +108,7 @@ class FreshnessTest {
                     .cause()
                     .isInstanceOf(PaxosException.Unavailable.class)
                     .hasMessageMatching(".*no leader confirmed it; the state of this node may be \\d+ ms old, and the"
-                            + " read takes 0 ms");
+                            + " read allows 0 ms");
         }
     }
 
@@ -131,9 +131,9 @@ class FreshnessTest {
     void a_zero_staleness_bound_and_a_negative_bookmark_are_rejected() {
         assertThatThrownBy(() -> Freshness.within(Duration.ZERO))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("the age PT0S must be positive; Consistency.LINEARIZABLE sees everything");
+                .hasMessage("the age PT0S must be positive; use Consistency.LINEARIZABLE to read the latest state");
         assertThatThrownBy(() -> Bookmark.at(-1))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("slot -1 must not be negative; 0 stands for nothing seen");
+                .hasMessage("slot -1 must not be negative; use 0 if no slot has been observed");
     }
 }

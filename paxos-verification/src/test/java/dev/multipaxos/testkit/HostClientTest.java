@@ -16,7 +16,7 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
-import dev.multipaxos.fixtures.Cluster.Counter;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.spi.Transport;

@@ -12,7 +12,7 @@ import dev.multipaxos.PaxosGroup;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.fixtures.Cluster.Counter;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.wire.BootstrapConfig;
 import java.io.IOException;
 import java.io.InputStream;

@@ -12,7 +12,7 @@ import dev.multipaxos.PaxosHost;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
-import dev.multipaxos.fixtures.Cluster.Counter;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;

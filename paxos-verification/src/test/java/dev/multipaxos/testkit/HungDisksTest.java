@@ -140,7 +140,7 @@ class HungDisksTest {
     @Test
     void a_timed_out_request_is_garbage_collected_while_the_loop_waits_for_the_disk() {
         try (Cluster cluster = new Cluster(1)) {
-            cluster.forceOnLoop = true;
+            cluster.customizer = (id, builder) -> builder.forceOnLoop(true);
             Hanging disk = new Hanging(cluster.disk(1));
             PaxosNode<Long, Long> node = cluster.start(1, disk.storage());
             node.propose(1L).join();

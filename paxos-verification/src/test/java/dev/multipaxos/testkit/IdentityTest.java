@@ -141,7 +141,7 @@ class IdentityTest {
             cluster.crash(wiped);
             cluster.disks.put(wiped, new MemoryStorage());
             PaxosNode<Long, Long> forgetful = cluster.start(wiped);
-            assertStops(forgetful, Reason.LOST_MEMORY, "node " + wiped + " has lost its memory, or was started twice");
+            assertStops(forgetful, Reason.LOST_MEMORY, "node " + wiped + " has lost its data, or was started twice");
             assertThat(forgetful.status().ballot())
                     .as("the node made no promise")
                     .isEqualTo(Ballot.ZERO);
@@ -164,8 +164,8 @@ class IdentityTest {
                     && three.status().membership().awaitedFounders().equals(List.of(1)));
             assertThatThrownBy(() -> two.propose(1L, SOON).join()).hasCauseInstanceOf(PaxosException.Unavailable.class);
             cluster.start(1);
-            assertStops(two, Reason.LOST_MEMORY, "has lost its memory");
-            assertStops(three, Reason.LOST_MEMORY, "has lost its memory");
+            assertStops(two, Reason.LOST_MEMORY, "has lost its data");
+            assertStops(three, Reason.LOST_MEMORY, "has lost its data");
         }
     }
 
@@ -230,7 +230,12 @@ class IdentityTest {
             stop(cluster, 3);
 
             PaxosNode<Long, Long> restored = cluster.start(3, directory("backup"));
-            assertStops(restored, Reason.OLD_COPY, "old copy", "Start the node with the original", "another life 2");
+            assertStops(
+                    restored,
+                    Reason.OLD_COPY,
+                    "old copy",
+                    "Start the node with the original",
+                    "a different run with boot count 2");
             stop(cluster, 3);
             assertServes(cluster.node(1), 3);
             assertServes(cluster.start(3, directory("node")), 4); // The original directory is still accepted.
@@ -280,10 +285,10 @@ class IdentityTest {
             cluster.start(1, directory("one"));
             cluster.start(2);
             assertThatThrownBy(() -> cluster.start(3, directory("three"))).hasMessageContaining("forgetRefusal(true)");
-            cluster.forgetRefusal = true;
+            cluster.customizer = (id, builder) -> builder.forgetRefusal(true);
             assertServes(cluster.start(3, directory("three")), 2);
             stop(cluster, 3);
-            cluster.forgetRefusal = false;
+            cluster.customizer = (id, builder) -> builder.forgetRefusal(false);
             assertServes(cluster.start(3, directory("three")), 3);
         }
     }

@@ -1,25 +1,18 @@
 package dev.multipaxos.testkit;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.multipaxos.Codec;
 import dev.multipaxos.Member;
-import dev.multipaxos.Membership;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
-import dev.multipaxos.transport.netty.NettyTransport;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
@@ -33,34 +26,22 @@ class JoiningOverTcpTest {
 
     private static final Timing TIMING = Timing.defaults().withCallDeadline(Duration.ofSeconds(60));
 
-    private final Map<Integer, MemoryStorage> disks = new TreeMap<>();
-    private final Map<Integer, PaxosNode<Long, Long>> nodes = new TreeMap<>();
-    private String[] before;
-    private String[] after;
-    private int version;
+    private final Cluster cluster = new Cluster(3).overTcp();
+    private final String[] before = {cluster.address(1), cluster.address(2), cluster.address(3)};
+    private final String[] after = Ports.freeAddresses(3).toArray(String[]::new);
 
     @BeforeEach
-    void choose() throws IOException {
-        int[] ports = Ports.free(6);
-        before = new String[] {"127.0.0.1:" + ports[0], "127.0.0.1:" + ports[1], "127.0.0.1:" + ports[2]};
-        after = new String[] {"127.0.0.1:" + ports[3], "127.0.0.1:" + ports[4], "127.0.0.1:" + ports[5]};
+    void configure() {
+        cluster.timing = TIMING;
     }
 
     @AfterEach
     void end() {
-        nodes.values().forEach(PaxosNode::close);
-    }
-
-    private PaxosNode.Builder<Long, Long> builder(int id) {
-        return PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
-                .storage(disks.computeIfAbsent(id, none -> new MemoryStorage()))
-                .transport(NettyTransport.tcp())
-                .timing(TIMING)
-                .version(version);
+        cluster.close();
     }
 
     private void stop(int id) {
-        PaxosNode<Long, Long> node = nodes.remove(id);
+        PaxosNode<Long, Long> node = cluster.nodes.remove(id);
         if (node != null) {
             node.close();
         }
@@ -69,33 +50,26 @@ class JoiningOverTcpTest {
     /** Starts or restarts a member with its original configuration. */
     private void start(int id) {
         stop(id);
-        nodes.put(
-                id,
-                builder(id)
-                        .member(id, Membership.of("1=" + before[0], "2=" + before[1], "3=" + before[2]))
-                        .start());
+        cluster.start(id);
     }
 
     private void move(int id, String... seeds) {
         stop(id);
-        nodes.put(id, builder(id).join(new Member(id, after[id - 1]), seeds).start());
+        cluster.join(new Member(id, after[id - 1]), seeds);
     }
 
     private void startAll() {
-        for (int id = 1; id <= 3; id++) {
-            start(id);
-        }
-        Cluster.awaitFounded(nodes.values().toArray(PaxosNode[]::new));
+        cluster.startAll();
         add(1);
     }
 
     /** Proposes the delta at every member. */
     private void add(long delta) {
-        nodes.values().forEach(node -> node.propose(delta).join());
+        cluster.nodes.values().forEach(node -> node.propose(delta).join());
     }
 
     private void awaitEachOther() {
-        Cluster.await(() -> nodes.values().stream()
+        Cluster.await(() -> cluster.nodes.values().stream()
                 .allMatch(node -> node.status().peers().connected().size() == 2));
     }
 
@@ -135,11 +109,8 @@ class JoiningOverTcpTest {
         startAll();
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             String gone = "127.0.0.1:" + silent.getLocalPort(); // A request to this address times out after 5 s.
-            PaxosNode<Long, Long> node = builder(4)
-                    .timing(TIMING.withCallDeadline(Duration.ofSeconds(15)))
-                    .join(new Member(4, after[0]), gone, gone, gone, gone, before[0])
-                    .start();
-            nodes.put(4, node);
+            cluster.timing = TIMING.withCallDeadline(Duration.ofSeconds(15));
+            PaxosNode<Long, Long> node = cluster.join(new Member(4, after[0]), gone, gone, gone, gone, before[0]);
             assertThat(node.members().add(4).future().get(60, TimeUnit.SECONDS)).containsExactly(1, 2, 3, 4);
         }
     }
@@ -148,13 +119,11 @@ class JoiningOverTcpTest {
     @Test
     void when_two_nodes_join_with_one_id_the_node_that_is_not_added_stops_with_the_reason() throws Exception {
         startAll();
-        PaxosNode<Long, Long> one =
-                builder(4).join(new Member(4, after[0]), before).start();
-        nodes.put(4, one);
-        PaxosNode<Long, Long> other =
-                builder(5).join(new Member(4, after[1]), before).start();
-        nodes.put(5, other);
-        assertThat(requireNonNull(nodes.get(1)).members().add(4).future().get(60, TimeUnit.SECONDS))
+        PaxosNode<Long, Long> one = cluster.join(new Member(4, after[0]), before);
+        cluster.nodes.put(5, one); // Frees the key 4, and lets the cluster close both cluster.nodes.
+        cluster.disks.put(4, new MemoryStorage());
+        PaxosNode<Long, Long> other = cluster.join(new Member(4, after[1]), before);
+        assertThat(cluster.node(1).members().add(4).future().get(60, TimeUnit.SECONDS))
                 .containsExactly(1, 2, 3, 4);
         Cluster.await(() -> one.status().failure() != null || other.status().failure() != null);
         PaxosNode<Long, Long> refused = one.status().failure() != null ? one : other;
@@ -163,19 +132,20 @@ class JoiningOverTcpTest {
                         PaxosException.StorageRefused.class,
                         failure -> assertThat(failure.reason())
                                 .isEqualTo(PaxosException.StorageRefused.Reason.LOST_MEMORY))
-                .hasMessageContaining("node id 4 belongs to another machine, or to another directory of this one");
+                .hasMessageContaining(
+                        "node id 4 belongs to a member on another machine, or in another directory on this machine");
         PaxosNode<Long, Long> member = refused == one ? other : one;
         assertThat(member.propose(1L).get(60, TimeUnit.SECONDS)).isEqualTo(4);
     }
 
     @Test
     void adding_a_node_with_an_older_application_version_reports_the_version() {
-        version = 2;
+        cluster.customizer = (id, builder) -> builder.version(2);
         startAll();
-        PaxosNode<Long, Long> member = requireNonNull(nodes.get(1));
+        PaxosNode<Long, Long> member = cluster.node(1);
         Cluster.await(() -> member.status().membership().version() == 2);
-        version = 1;
-        nodes.put(4, builder(4).join(new Member(4, after[0]), before).start());
+        cluster.customizer = (id, builder) -> builder.version(1);
+        cluster.join(new Member(4, after[0]), before);
         MembershipChange change = member.members().add(4);
         Cluster.await(() -> change.progress().why().startsWith("node 4 runs version 1 of the application"));
         change.cancel();
@@ -183,14 +153,12 @@ class JoiningOverTcpTest {
 
     @Test
     void a_join_that_reaches_no_seed_reports_the_error_for_each_address() {
+        cluster.timing = TIMING.withCallDeadline(Duration.ofSeconds(1));
         AtomicReference<Throwable> failure = new AtomicReference<>();
         Cluster.await(() -> {
-            failure.set(catchThrowable(() -> builder(4)
-                    .timing(TIMING.withCallDeadline(Duration.ofSeconds(1)))
-                    .join(new Member(4, after[0]), before[0], before[1])
-                    .start()));
+            failure.set(catchThrowable(() -> cluster.join(new Member(4, after[0]), before[0], before[1])));
             // This text means that the connection attempt has no result yet, as when the transport's thread stalls.
-            return !String.valueOf(failure.get()).contains(" does not answer");
+            return !String.valueOf(failure.get()).contains(" does not respond");
         });
         assertThat(failure.get())
                 .isInstanceOf(PaxosException.StartFailed.class)

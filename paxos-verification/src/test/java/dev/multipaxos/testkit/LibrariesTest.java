@@ -6,7 +6,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException.StartFailed;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.Transport;
 import java.lang.reflect.Proxy;
 import java.net.MalformedURLException;
@@ -27,7 +27,7 @@ class LibrariesTest {
             MemoryStorage disk = new MemoryStorage();
             Transport unused = (Transport) Proxy.newProxyInstance(
                     Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, (proxy, method, given) -> null);
-            try (PaxosNode<Long, Long> node = PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
+            try (PaxosNode<Long, Long> node = PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                     .member(1, Membership.of("1=db1:7001"))
                     .storage(disk)
                     .transport(unused)
@@ -41,7 +41,8 @@ class LibrariesTest {
 
     private static String startWith(Class<?>... libraries) throws Exception {
         URL[] places = Stream.concat(
-                        Stream.of(PaxosNode.class, MemoryStorage.class, LibrariesTest.class), Stream.of(libraries))
+                        Stream.of(PaxosNode.class, MemoryStorage.class, Counter.class, LibrariesTest.class),
+                        Stream.of(libraries))
                 .map(LibrariesTest::location)
                 .toArray(URL[]::new);
         try (URLClassLoader loader = new URLClassLoader(places, null)) {

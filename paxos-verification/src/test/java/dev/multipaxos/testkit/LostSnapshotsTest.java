@@ -2,6 +2,9 @@ package dev.multipaxos.testkit;
 
 import static dev.multipaxos.fixtures.Cluster.await;
 import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static dev.multipaxos.testkit.SnapshotSupport.ON_DEMAND;
+import static dev.multipaxos.testkit.SnapshotSupport.recordSnapshots;
+import static dev.multipaxos.testkit.SnapshotSupport.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +13,7 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.stored.RecordCodec;
@@ -18,33 +22,58 @@ import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests nodes whose snapshot is corrupt or temporarily unreadable. */
 @Timeout(120)
-class LostSnapshotsTest extends SummingNodes {
+class LostSnapshotsTest {
+
+    private final Queue<Long> taken = new ConcurrentLinkedQueue<>();
+    private final Cluster single = newCluster(1);
+    private final Cluster cluster = newCluster(3);
+
+    private Cluster newCluster(int size) {
+        Cluster created = new Cluster(size);
+        created.retention = ON_DEMAND;
+        created.listener = recordSnapshots(taken);
+        return created;
+    }
+
+    @AfterEach
+    void close() {
+        single.close();
+        cluster.close();
+    }
+
+    private static long increment(PaxosNode<Long, Long> node) {
+        return node.propose(1L).join();
+    }
 
     @Test
     void a_node_with_a_corrupt_snapshot_fetches_the_trimmed_slots_from_its_peers() {
         Retention keepsAll = ON_DEMAND.withKeepBytes(1 << 30);
         for (int id = 1; id <= 3; id++) {
-            start(id, 3, id == 3 ? ON_DEMAND : keepsAll);
+            cluster.retention = id == 3 ? ON_DEMAND : keepsAll;
+            cluster.start(id);
         }
         for (int i = 0; i < 40; i++) {
-            propose(node(1), 1);
+            increment(cluster.node(1));
         }
-        await(() -> sums[3].sum == 40);
-        long slot = node(3).snapshot().join();
-        await(() -> disks[3].trimmedUpTo(1) == slot);
-        disks[3].damageSnapshot(1);
-        crash(3);
+        await(() -> cluster.counter(3).sum == 40);
+        long slot = cluster.node(3).snapshot().join();
+        await(() -> cluster.disk(3).trimmedUpTo(1) == slot);
+        cluster.disk(3).damageSnapshot(1);
+        cluster.crash(3);
 
-        PaxosNode<Long, Long> again = start(3, 3, ON_DEMAND);
-        await(() -> sums[3].sum == 40 && !again.status().log().rebuilding());
-        assertThat(sums[3].restored).isZero();
-        assertThat(propose(again, 1)).isEqualTo(41);
+        PaxosNode<Long, Long> again = cluster.start(3);
+        await(() -> cluster.counter(3).sum == 40 && !again.status().log().rebuilding());
+        assertThat(cluster.counter(3).restored).isZero();
+        assertThat(increment(again)).isEqualTo(41);
         assertThat(again.snapshot().join()).isGreaterThan(slot);
     }
 
@@ -52,30 +81,31 @@ class LostSnapshotsTest extends SummingNodes {
     void a_node_whose_newest_snapshot_is_corrupt_restores_an_older_one_and_fetches_the_rest() throws IOException {
         Retention keepsAll = ON_DEMAND.withKeepBytes(1 << 30);
         for (int id = 1; id <= 3; id++) {
-            start(id, 3, id == 3 ? ON_DEMAND : keepsAll);
+            cluster.retention = id == 3 ? ON_DEMAND : keepsAll;
+            cluster.start(id);
         }
         for (int i = 0; i < 20; i++) {
-            propose(node(3), 1);
+            increment(cluster.node(3));
         }
-        long older = node(3).snapshot().join();
-        SnapshotStore store = disks[3].snapshots();
+        long older = cluster.node(3).snapshot().join();
+        SnapshotStore store = cluster.disk(3).snapshots();
         // The open reader prevents deletion.
         try (SnapshotStore.Reader reader = store.open(Objects.requireNonNull(store.latest(1)))) {
             assertThat(reader).isNotNull();
             for (int i = 0; i < 20; i++) {
-                propose(node(3), 1);
+                increment(cluster.node(3));
             }
-            long newer = node(3).snapshot().join();
-            await(() -> disks[3].trimmedUpTo(1) == newer);
-            disks[3].damageSnapshot(1);
-            crash(3);
+            long newer = cluster.node(3).snapshot().join();
+            await(() -> cluster.disk(3).trimmedUpTo(1) == newer);
+            cluster.disk(3).damageSnapshot(1);
+            cluster.crash(3);
 
             taken.clear();
-            PaxosNode<Long, Long> again = start(3, 3, ON_DEMAND);
-            assertThat(sums[3].restored).isEqualTo(1);
+            PaxosNode<Long, Long> again = cluster.start(3);
+            assertThat(cluster.counter(3).restored).isEqualTo(1);
             assertThat(again.status().snapshot().slot()).isGreaterThanOrEqualTo(older);
-            await(() -> sums[3].sum == 40 && !again.status().log().rebuilding());
-            assertThat(sums[3].applied)
+            await(() -> cluster.counter(3).sum == 40 && !again.status().log().rebuilding());
+            assertThat(cluster.counter(3).applied)
                     .as("the commands after the older snapshot")
                     .isEqualTo(20);
             await(() -> again.status().snapshot().slot() >= newer); // It takes a new snapshot immediately.
@@ -88,30 +118,30 @@ class LostSnapshotsTest extends SummingNodes {
     @Test
     void a_snapshot_ahead_of_the_journal_is_recorded_in_the_journal_only_at_the_first_start() throws IOException {
         for (int id = 1; id <= 3; id++) {
-            start(id, 3, ON_DEMAND);
+            cluster.start(id);
         }
-        propose(node(1), 1);
-        await(() -> sums[3].sum == 1);
-        awaitFounded(node(1), node(2));
-        crash(3);
+        increment(cluster.node(1));
+        await(() -> cluster.counter(3).sum == 1);
+        awaitFounded(cluster.node(1), cluster.node(2));
+        cluster.crash(3);
         for (int i = 0; i < 20; i++) {
-            propose(node(1), 1);
+            increment(cluster.node(1));
         }
-        long slot = node(1).snapshot().join();
-        byte[] content = content(disks[1].snapshots(), slot);
+        long slot = cluster.node(1).snapshot().join();
+        byte[] content = content(cluster.disk(1).snapshots(), slot);
 
         List<Long> installed = new CopyOnWriteArrayList<>();
-        start(3, 3, ON_DEMAND, recordingInstalls(disks[3], installed, () -> store(disks[3], slot, content)));
-        assertThat(sums[3].sum).isGreaterThanOrEqualTo(21);
-        await(() -> disks[3].trimmedUpTo(1) == slot); // Otherwise the next run would trim and record it again.
+        cluster.start(3, recordingInstalls(cluster.disk(3), installed, () -> store(cluster.disk(3), slot, content)));
+        assertThat(cluster.counter(3).sum).isGreaterThanOrEqualTo(21);
+        await(() -> cluster.disk(3).trimmedUpTo(1) == slot); // Otherwise the next run would trim and record it again.
         assertThat(installed).as("recorded at startup and again for the trim").containsExactly(slot, slot);
-        assertThat(propose(node(3), 1)).isEqualTo(22);
-        await(() -> sums[3].sum == 22);
-        nodes[3].close();
+        assertThat(increment(cluster.node(3))).isEqualTo(22);
+        await(() -> cluster.counter(3).sum == 22);
+        cluster.node(3).close();
 
         installed.clear();
-        start(3, 3, ON_DEMAND, recordingInstalls(disks[3], installed, () -> {}));
-        assertThat(propose(node(3), 1)).isEqualTo(23);
+        cluster.start(3, recordingInstalls(cluster.disk(3), installed, () -> {}));
+        assertThat(increment(cluster.node(3))).isEqualTo(23);
         assertThat(installed).isEmpty();
     }
 
@@ -150,77 +180,77 @@ class LostSnapshotsTest extends SummingNodes {
     /** Starts three nodes that each take a snapshot and trim the journal. {@return the snapshot slot of node 3} */
     private long threeThatKeepSnapshotsOnly() {
         for (int id = 1; id <= 3; id++) {
-            start(id, 3, ON_DEMAND);
+            cluster.start(id);
         }
         for (int i = 0; i < 40; i++) {
-            propose(node(1), 1);
+            increment(cluster.node(1));
         }
         for (int id = 1; id <= 3; id++) {
             int each = id;
-            await(() -> sums[each].sum == 40);
-            long slot = node(id).snapshot().join();
-            await(() -> disks[each].trimmedUpTo(1) == slot);
+            await(() -> cluster.counter(each).sum == 40);
+            long slot = cluster.node(id).snapshot().join();
+            await(() -> cluster.disk(each).trimmedUpTo(1) == slot);
         }
-        return node(3).status().snapshot().slot();
+        return cluster.node(3).status().snapshot().slot();
     }
 
     @Test
     void a_node_that_cannot_read_its_snapshot_at_startup_restores_it_once_it_is_readable() {
         long slot = threeThatKeepSnapshotsOnly();
         for (int id = 1; id <= 3; id++) {
-            crash(id);
+            cluster.crash(id);
         }
-        disks[3].failSnapshotReads("input/output error");
-        PaxosNode<Long, Long> again = start(3, 3, ON_DEMAND); // No peer is running that could send a snapshot.
+        cluster.disk(3).failSnapshotReads("input/output error");
+        PaxosNode<Long, Long> again = cluster.start(3); // No peer is running that could send a snapshot.
         assertThat(again.status().log().rebuilding()).isTrue();
         assertThat(again.status().snapshot().slot()).isZero();
         assertThatThrownBy(() -> again.snapshot().join()).hasMessageContaining("executed slot " + slot);
 
-        disks[3].failSnapshotReads(null);
-        await(() -> sums[3].sum == 40
+        cluster.disk(3).failSnapshotReads(null);
+        await(() -> cluster.counter(3).sum == 40
                 && !again.status().log().rebuilding()
                 && again.status().snapshot().slot() == slot);
-        start(1, 3, ON_DEMAND);
-        assertThat(propose(again, 1)).isEqualTo(41);
+        cluster.start(1);
+        assertThat(increment(again)).isEqualTo(41);
     }
 
     @Test
     void a_single_node_does_not_start_until_its_snapshot_is_readable() {
-        PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
-        propose(node, 1);
+        PaxosNode<Long, Long> node = single.start(1);
+        increment(node);
         long slot = node.snapshot().join();
-        await(() -> disks[1].trimmedUpTo(1) == slot);
+        await(() -> single.disk(1).trimmedUpTo(1) == slot);
         node.close();
-        disks[1].failSnapshotReads("input/output error");
-        assertThatThrownBy(() -> start(1, 1, ON_DEMAND))
+        single.disk(1).failSnapshotReads("input/output error");
+        assertThatThrownBy(() -> single.start(1))
                 .isInstanceOf(PaxosException.StartFailed.class)
                 .hasMessageContaining("IO_FAILED")
                 .hasMessageContaining("input/output error");
 
-        disks[1].failSnapshotReads(null);
-        assertThat(propose(start(1, 1, ON_DEMAND), 1)).isEqualTo(2);
+        single.disk(1).failSnapshotReads(null);
+        assertThat(increment(single.start(1))).isEqualTo(2);
     }
 
     @Test
     void a_single_node_does_not_start_from_an_older_snapshot_while_the_newest_is_unreadable() throws IOException {
-        PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
-        propose(node, 1);
+        PaxosNode<Long, Long> node = single.start(1);
+        increment(node);
         node.snapshot().join();
-        SnapshotStore store = disks[1].snapshots();
+        SnapshotStore store = single.disk(1).snapshots();
         // The open reader prevents deletion.
         try (SnapshotStore.Reader reader = store.open(Objects.requireNonNull(store.latest(1)))) {
             assertThat(reader).isNotNull();
-            propose(node, 1);
+            increment(node);
             long newer = node.snapshot().join();
-            await(() -> disks[1].trimmedUpTo(1) == newer);
-            disks[1].failSnapshotReads(1, "input/output error");
+            await(() -> single.disk(1).trimmedUpTo(1) == newer);
+            single.disk(1).failSnapshotReads(1, "input/output error");
             node.close();
-            assertThatThrownBy(() -> start(1, 1, ON_DEMAND))
+            assertThatThrownBy(() -> single.start(1))
                     .isInstanceOf(PaxosException.StartFailed.class)
                     .hasMessageContaining("IO_FAILED")
                     .hasMessageContaining("input/output error");
         }
-        disks[1].failSnapshotReads(1, null);
-        assertThat(propose(start(1, 1, ON_DEMAND), 1)).isEqualTo(3);
+        single.disk(1).failSnapshotReads(1, null);
+        assertThat(increment(single.start(1))).isEqualTo(3);
     }
 }

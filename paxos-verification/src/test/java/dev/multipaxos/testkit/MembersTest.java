@@ -14,6 +14,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.DiskSpace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,24 +37,6 @@ class MembersTest {
         cluster.close();
     }
 
-    private PaxosNode<Long, Long> join(int id, String... seeds) {
-        return join(cluster, id, seeds);
-    }
-
-    private static PaxosNode<Long, Long> join(Cluster cluster, int id, String... seeds) {
-        MemoryStorage disk = cluster.disks.computeIfAbsent(id, none -> new MemoryStorage());
-        Cluster.Counter counter = new Cluster.Counter();
-        PaxosNode<Long, Long> node = PaxosNode.builder(counter, Codec.int64(), Codec.int64())
-                .join(new Member(id, "local:" + id), seeds)
-                .storage(disk)
-                .transport(cluster.network.transport(id))
-                .timing(cluster.timing)
-                .start();
-        cluster.counters.put(id, counter);
-        cluster.nodes.put(id, node);
-        return node;
-    }
-
     private static <T> T get(CompletableFuture<T> future) throws Exception {
         return future.get(60, TimeUnit.SECONDS);
     }
@@ -73,7 +56,7 @@ class MembersTest {
         get(cluster.node(leader).propose(5L));
         int dead = cluster.follower(leader);
         cluster.crash(dead);
-        join(4, "local:" + leader);
+        cluster.join(4, "local:" + leader);
         int other = 6 - leader - dead;
         MembershipChange change = cluster.node(other).members().replace(dead, 4);
         assertThat(get(change.future())).containsExactlyInAnyOrder(leader, other, 4);
@@ -89,7 +72,7 @@ class MembersTest {
     void a_removed_member_stops_with_the_reason() throws Exception {
         cluster.startAll();
         int leader = cluster.awaitLeader();
-        join(4, "local:1", "local:2");
+        cluster.join(4, "local:1", "local:2");
         assertThat(get(cluster.node(4).members().replace(leader, 4).future()))
                 .contains(4)
                 .doesNotContain(leader);
@@ -106,7 +89,7 @@ class MembersTest {
     void members_are_known_after_a_restart_from_journal_and_snapshot() throws Exception {
         cluster.startAll();
         int leader = cluster.awaitLeader();
-        join(4, "local:1", "local:2", "local:3");
+        cluster.join(4, "local:1", "local:2", "local:3");
         get(cluster.node(leader).members().add(4).future());
         get(cluster.node(4).propose(1L));
         long slot = get(cluster.node(4).snapshot());
@@ -122,7 +105,7 @@ class MembersTest {
         for (int id = 1; id <= 3; id++) {
             cluster.start(id);
         }
-        join(4, "local:1");
+        cluster.join(4, "local:1");
         for (int id = 1; id <= 4; id++) {
             assertThat(cluster.node(id).status().membership().members()).containsExactly(1, 2, 3, 4);
         }
@@ -134,7 +117,7 @@ class MembersTest {
         SteadyLeader.start(cluster);
         assertThatThrownBy(() -> get(cluster.node(1).members().remove(9).future()))
                 .hasCauseInstanceOf(PaxosException.NotExecuted.class)
-                .hasMessageContaining("node 9 is no member");
+                .hasMessageContaining("node 9 is not a member");
         // If the event loop stalls before the deadline, it cannot send or withdraw the request, and reports another
         // error.
         Cluster.await(() -> cluster.node(1)
@@ -143,7 +126,7 @@ class MembersTest {
                 .add(7)
                 .future()
                 .handle((members, why) -> why instanceof PaxosException.NotExecuted
-                        && String.valueOf(why).contains("node 7 does not answer"))
+                        && String.valueOf(why).contains("node 7 does not respond"))
                 .join());
         MembershipChange cancelled = cluster.node(1).members().add(7);
         cancelled.cancel();
@@ -155,7 +138,7 @@ class MembersTest {
     void joining_with_a_used_id_is_rejected_and_suggests_a_free_id() {
         cluster.startAll();
         cluster.disks.put(8, new MemoryStorage());
-        assertThatThrownBy(() -> PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
+        assertThatThrownBy(() -> PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                         .join(new Member(2, "local:8"), "local:1")
                         .storage(cluster.disk(8))
                         .transport(cluster.network.transport(8))
@@ -173,7 +156,7 @@ class MembersTest {
         MemoryStorage disk = new MemoryStorage();
         disk.pretend(new DiskSpace(DiskSpace.Level.FULL, 1_000));
         cluster.disks.put(4, disk);
-        join(4, "local:" + leader);
+        cluster.join(4, "local:" + leader);
         MembershipChange change = cluster.node(good).members().replace(good, 4);
         Cluster.await(() -> change.progress().why().contains("the disk of node 4 is nearly full, 1000 bytes are left"));
         assertThat(get(cluster.node(leader).propose(5L))).isEqualTo(5);
@@ -213,12 +196,12 @@ class MembersTest {
                     () -> change.future().isDone() || change.progress().why().contains("node 2"));
             assertThatThrownBy(() -> change.future().getNow(Set.of()))
                     .hasCauseInstanceOf(PaxosException.NotExecuted.class)
-                    .hasMessageContaining("node 1 has founded the cluster alone")
-                    .hasMessageContaining("Start it with join(…)");
+                    .hasMessageContaining("node 1 bootstrapped the cluster alone")
+                    .hasMessageContaining("Restart it on its current directory with join(…)");
 
             alone.crash(1);
-            join(alone, 1, "local:2");
-            join(alone, 2, "local:1");
+            alone.join(1, "local:2");
+            alone.join(2, "local:1");
             assertThat(get(alone.node(1).members().add(2).future())).containsExactly(1, 2);
         }
     }

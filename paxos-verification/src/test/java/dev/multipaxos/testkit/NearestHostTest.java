@@ -12,7 +12,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosGroup;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
-import dev.multipaxos.fixtures.Cluster.Counter;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyTransport;

@@ -10,6 +10,7 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.Transport;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +63,7 @@ class NodeShutdownTest {
             assertThatThrownBy(() -> node.propose(-1L).join())
                     .hasCauseInstanceOf(PaxosException.NodeStopped.class)
                     .hasMessageContaining("at slot " + (node.status().log().executedSlot() + 1))
-                    .hasRootCauseMessage("the counter never falls");
+                    .hasRootCauseMessage("the counter cannot be decremented");
         }
     }
 
@@ -136,7 +137,7 @@ class NodeShutdownTest {
     }
 
     private static PaxosNode<Long, Long> start(Transport transport, MemoryStorage disk) {
-        return PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
+        return PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                 .member(1, Membership.of("1=local:1", "2=local:2"))
                 .storage(disk)
                 .transport(transport)

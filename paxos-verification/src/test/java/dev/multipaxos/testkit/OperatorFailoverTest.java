@@ -8,6 +8,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.BackupReport;
 import dev.multipaxos.operator.BackupResult;
@@ -64,7 +65,7 @@ class OperatorFailoverTest {
 
     @BeforeEach
     void start() throws IOException {
-        service = Service.steady(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
+        service = Service.steady(Counter::new, id -> Codec.int64(), Codec.int64());
         operator = Operator.start(faulty(NettyTransport.tcp())).withTimeouts(LONG, LONG);
         seed = List.of(service.address(1));
         write();

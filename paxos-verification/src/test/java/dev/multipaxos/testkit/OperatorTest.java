@@ -8,6 +8,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.transport.netty.NettyTransport;
@@ -18,7 +19,7 @@ class OperatorTest {
 
     @Test
     void an_operator_reads_the_status_takes_a_snapshot_and_transfers_leadership() throws Exception {
-        try (Service<Long, Long> service = Service.steady(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
+        try (Service<Long, Long> service = Service.steady(Counter::new, id -> Codec.int64(), Codec.int64());
                 Operator operator = Operator.start(NettyTransport.tcp())) {
             Bookmark written = new Bookmark();
             service.client.propose(7L, written).join();
@@ -42,7 +43,7 @@ class OperatorTest {
             assertThatThrownBy(() -> operator.transferLeadership(service.address(leader), 9)
                             .join())
                     .hasRootCauseInstanceOf(PaxosException.Unavailable.class)
-                    .hasMessageContaining("node 9 is no member");
+                    .hasMessageContaining("node 9 is not a member");
         }
     }
 

@@ -3,22 +3,19 @@ package dev.multipaxos.testkit;
 import static dev.multipaxos.fixtures.Cluster.LONG;
 import static dev.multipaxos.fixtures.Cluster.await;
 import static dev.multipaxos.fixtures.Cluster.awaitFounded;
+import static dev.multipaxos.testkit.SnapshotSupport.SMALL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.Codec;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Limits;
-import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.Retention;
-import dev.multipaxos.Snapshot;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.storage.FileStorage;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -38,21 +35,18 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class OwnStoreTest {
 
-    private static final Retention SMALL =
-            Retention.defaults().withSnapshotEveryBytes(2_000).withKeepBytes(0).withUnverifiedSnapshotLogBytes(0);
     private static final int SLOTS_DURABLE_AT_ONCE = 7;
 
     /** The durable state of the store. */
     record Committed(long slot, long sum, Map<Bytes, Bytes> entries) {}
 
     /** A durable counter. A crash discards the changes that are not committed yet. */
-    static class Sum implements DurableStateMachine<Long, Long> {
+    static class DurableCounter extends Counter implements DurableStateMachine<Long, Long> {
         volatile Committed durable;
         private final Map<Bytes, Bytes> entries;
-        private long sum;
         private int installs;
 
-        Sum(Committed found) {
+        DurableCounter(Committed found) {
             durable = found;
             entries = new HashMap<>(found.entries());
             sum = found.sum();
@@ -62,12 +56,6 @@ class OwnStoreTest {
         public long open(Consumer<Entry> found) {
             entries.forEach((key, value) -> found.accept(new Entry(key, value)));
             return durable.slot();
-        }
-
-        @Override
-        public Long apply(Context at, Long delta) {
-            sum += delta;
-            return sum;
         }
 
         @Override
@@ -91,36 +79,32 @@ class OwnStoreTest {
         }
 
         @Override
-        public Snapshot snapshot() {
-            long captured = sum;
-            return out -> new DataOutputStream(out).writeLong(captured);
+        public void restore(InputStream in) {
+            DurableStateMachine.super.restore(in);
         }
 
         @Override
         public void install(long slot, List<Entry> all, InputStream in) throws IOException {
             installs++;
-            sum = new DataInputStream(in).readLong();
+            super.restore(in);
             entries.clear();
             executed(slot, all);
             durable = new Committed(slot, sum, Map.copyOf(entries));
         }
     }
 
-    private final LocalNetwork network = new LocalNetwork(1);
+    private final Cluster single = new Cluster(1);
+    private final Cluster cluster = new Cluster(3);
     private MemoryStorage disk = new MemoryStorage();
-    private Sum machine = none();
+    private DurableCounter machine = none();
 
     private PaxosNode<Long, Long> start() {
         return start(disk);
     }
 
     private PaxosNode<Long, Long> start(DurableStorage storage) {
-        return PaxosNode.builder(machine, Codec.int64(), Codec.int64())
-                .member(1, Membership.of("1=local:1"))
-                .storage(storage)
-                .transport(network.transport(1))
-                .retention(SMALL)
-                .start();
+        single.retention = SMALL;
+        return single.start(1, machine, storage);
     }
 
     @Test
@@ -145,7 +129,7 @@ class OwnStoreTest {
                 MemoryStorage left = disk.crash();
                 disk = left;
             }
-            machine = new Sum(machine.durable);
+            machine = new DurableCounter(machine.durable);
         }
     }
 
@@ -154,7 +138,7 @@ class OwnStoreTest {
     void the_storage_stays_locked_until_a_running_apply_returns(@TempDir Path directory) throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
-        machine = new Sum(machine.durable) {
+        machine = new DurableCounter(machine.durable) {
             @Override
             public Long apply(Context at, Long delta) {
                 begun.countDown();
@@ -197,11 +181,7 @@ class OwnStoreTest {
     @Test
     void an_unverified_snapshot_is_not_installed_when_the_log_after_the_store_is_complete() {
         for (int life = 0; life < 2; life++) {
-            try (PaxosNode<Long, Long> node = PaxosNode.builder(machine, Codec.int64(), Codec.int64())
-                    .member(1, Membership.of("1=local:1"))
-                    .storage(disk)
-                    .transport(network.transport(1))
-                    .start()) {
+            try (PaxosNode<Long, Long> node = single.start(1, machine, disk)) {
                 assertThat(machine.installs).isZero();
                 long slot = 0;
                 while (slot <= machine.durableSlot()) {
@@ -210,19 +190,18 @@ class OwnStoreTest {
                 }
                 disk = disk.crash();
             }
-            machine = new Sum(machine.durable);
+            machine = new DurableCounter(machine.durable);
         }
     }
 
     /** The snapshot is taken on demand, because a member with its own store needs no periodic snapshots. */
     @Test
     void a_member_that_was_offline_until_the_others_trimmed_their_logs_receives_a_snapshot() {
-        Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
         MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
-        try (PaxosNode<Long, Long> one = start(1, members, none(), disks[0]);
-                PaxosNode<Long, Long> two = start(2, members, none(), disks[1])) {
+        try (PaxosNode<Long, Long> one = start(1, none(), disks[0]);
+                PaxosNode<Long, Long> two = start(2, none(), disks[1])) {
             MemoryStorage left;
-            try (PaxosNode<Long, Long> three = start(3, members, none(), disks[2])) {
+            try (PaxosNode<Long, Long> three = start(3, none(), disks[2])) {
                 three.propose(1L, LONG).join();
                 awaitFounded(one, two);
                 left = disks[2].crash();
@@ -232,8 +211,8 @@ class OwnStoreTest {
             }
             await(() -> disks[0].trimmedUpTo(1) > 50 && disks[1].trimmedUpTo(1) > 50);
             long slot = one.status().log().executedSlot();
-            Sum back = none();
-            try (PaxosNode<Long, Long> again = start(3, members, back, left)) {
+            DurableCounter back = none();
+            try (PaxosNode<Long, Long> again = start(3, back, left)) {
                 await(() -> again.status().log().executedSlot() >= slot);
                 assertThat(back.durable.sum())
                         .as("an installed snapshot is durable immediately")
@@ -246,12 +225,11 @@ class OwnStoreTest {
 
     @Test
     void a_lost_store_is_rebuilt_from_the_other_members() {
-        Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
         MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
-        try (PaxosNode<Long, Long> one = start(1, members, none(), disks[0]);
-                PaxosNode<Long, Long> two = start(2, members, none(), disks[1])) {
+        try (PaxosNode<Long, Long> one = start(1, none(), disks[0]);
+                PaxosNode<Long, Long> two = start(2, none(), disks[1])) {
             MemoryStorage left;
-            try (PaxosNode<Long, Long> three = start(3, members, none(), disks[2])) {
+            try (PaxosNode<Long, Long> three = start(3, none(), disks[2])) {
                 for (int i = 0; i < 100; i++) {
                     three.propose(1L, LONG).join();
                 }
@@ -259,8 +237,8 @@ class OwnStoreTest {
                 awaitFounded(one, two);
                 left = disks[2].crash();
             }
-            Sum lost = lost();
-            try (PaxosNode<Long, Long> again = start(3, members, lost, left)) {
+            DurableCounter lost = lost();
+            try (PaxosNode<Long, Long> again = start(3, lost, left)) {
                 assertThat(again.propose(1L, LONG).join()).isEqualTo(101);
                 assertThat(lost.durable.sum()).isPositive();
                 assertThat(again.status().log().rebuilding()).isFalse();
@@ -276,8 +254,8 @@ class OwnStoreTest {
         }
     }
 
-    private static Sum lost() {
-        return new Sum(new Committed(0, 0, Map.of())) {
+    private static DurableCounter lost() {
+        return new DurableCounter(new Committed(0, 0, Map.of())) {
             @Override
             public long open(Consumer<Entry> found) {
                 return LOST;
@@ -288,14 +266,13 @@ class OwnStoreTest {
     /** A snapshot that an operator requested lets the node trim the log beyond the durable slot of the store. */
     @Test
     void a_store_that_lags_behind_a_corrupt_snapshot_catches_up_from_the_other_members() {
-        Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
         MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
         List<PaxosNode<Long, Long>> nodes = new ArrayList<>();
         try {
-            Sum[] sums = new Sum[3];
+            DurableCounter[] sums = new DurableCounter[3];
             for (int i = 0; i < 3; i++) {
                 sums[i] = none();
-                nodes.add(start(i + 1, members, sums[i], disks[i]));
+                nodes.add(start(i + 1, sums[i], disks[i]));
             }
             PaxosNode<Long, Long> three = nodes.get(2);
             long slot = 0;
@@ -312,8 +289,8 @@ class OwnStoreTest {
             three.close();
             assertThat(before.slot()).isLessThan(end);
 
-            Sum back = new Sum(before);
-            PaxosNode<Long, Long> again = start(3, members, back, left);
+            DurableCounter back = new DurableCounter(before);
+            PaxosNode<Long, Long> again = start(3, back, left);
             nodes.add(again);
             await(() -> again.status().log().executedSlot() >= end
                     && !again.status().log().rebuilding());
@@ -323,17 +300,13 @@ class OwnStoreTest {
         }
     }
 
-    private static Sum none() {
-        return new Sum(new Committed(0, 0, Map.of()));
+    private static DurableCounter none() {
+        return new DurableCounter(new Committed(0, 0, Map.of()));
     }
 
-    private PaxosNode<Long, Long> start(int id, Membership members, Sum sum, MemoryStorage storage) {
-        return PaxosNode.builder(sum, Codec.int64(), Codec.int64())
-                .member(id, members)
-                .storage(storage)
-                .transport(network.transport(id))
-                .retention(SMALL)
-                .limits(Limits.defaults().withAlpha(4).withRing(8)) // A lagging member cannot be served from memory.
-                .start();
+    private PaxosNode<Long, Long> start(int id, DurableCounter counter, MemoryStorage storage) {
+        cluster.retention = SMALL;
+        cluster.limits = Limits.defaults().withAlpha(4).withRing(8); // A lagging member cannot be served from memory.
+        return cluster.start(id, counter, storage);
     }
 }

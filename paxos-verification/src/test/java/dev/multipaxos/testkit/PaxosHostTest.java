@@ -17,7 +17,7 @@ import dev.multipaxos.PaxosGroup;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Timing;
-import dev.multipaxos.fixtures.Cluster.Counter;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
@@ -161,7 +161,7 @@ class PaxosHostTest {
 
         assertThatThrownBy(() -> hosts.counter(1, "g2").propose(-1L).join())
                 .hasCauseInstanceOf(PaxosException.NodeStopped.class)
-                .hasMessageContaining("the counter never falls");
+                .hasMessageContaining("the counter cannot be decremented");
 
         await(() -> !stopped.isEmpty());
         assertThat(stopped).containsOnly("g2");
@@ -236,7 +236,7 @@ class PaxosHostTest {
 
         assertThatThrownBy(() ->
                         hosts.get(1).create(type, "one").join().propose(5L).join())
-                .hasMessageContaining("it must make a new one each time");
+                .hasMessageContaining("the factory must create a new one each time");
     }
 
     @Test
@@ -277,6 +277,6 @@ class PaxosHostTest {
                 .hasMessageContainingAll(
                         "member(id, membership)", "storage(…)", "transport(…)", "types(…)", "Timing.lease");
         assertThatThrownBy(() -> GroupType.of("alice ", name -> new Counter(), Codec.int64(), Codec.int64()))
-                .hasMessageContaining("U+0020 behind \"alice\"");
+                .hasMessageContaining("U+0020 after \"alice\"");
     }
 }

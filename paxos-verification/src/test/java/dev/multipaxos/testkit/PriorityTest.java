@@ -2,8 +2,6 @@ package dev.multipaxos.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.Codec;
-import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
@@ -24,19 +22,10 @@ class PriorityTest {
     }
 
     private void start(int id, int priority) {
-        Cluster.Counter counter = new Cluster.Counter();
-        cluster.nodes.put(
-                id,
-                PaxosNode.builder(counter, Codec.int64(), Codec.int64())
-                        .member(id, cluster.membership())
-                        .storage(cluster.disk(id))
-                        .transport(cluster.network.transport(id))
-                        .timing(cluster.timing
-                                .withElectionTimeout(Duration.ofMillis(200))
-                                .withHeartbeat(Duration.ofMillis(20)))
-                        .priority(priority)
-                        .start());
-        cluster.counters.put(id, counter);
+        cluster.timing =
+                cluster.timing.withElectionTimeout(Duration.ofMillis(200)).withHeartbeat(Duration.ofMillis(20));
+        cluster.customizer = (node, builder) -> builder.priority(priority);
+        cluster.start(id);
     }
 
     private void awaitLeader(int wanted) {

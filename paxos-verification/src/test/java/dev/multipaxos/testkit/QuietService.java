@@ -3,7 +3,7 @@ package dev.multipaxos.testkit;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.fixtures.Cluster.Counter;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.testkit.sim.Quiet;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;

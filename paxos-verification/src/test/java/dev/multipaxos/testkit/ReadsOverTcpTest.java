@@ -6,7 +6,7 @@ import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
-import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class ReadsOverTcpTest {
 
     private static Service<Long, Long> service() throws IOException {
-        return new Service<>(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
+        return new Service<>(Counter::new, id -> Codec.int64(), Codec.int64());
     }
 
     @Test

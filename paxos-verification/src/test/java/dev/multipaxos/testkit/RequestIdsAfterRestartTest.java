@@ -2,9 +2,7 @@ package dev.multipaxos.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
-import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
@@ -15,7 +13,6 @@ import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.PeerCodec;
 import dev.multipaxos.wire.peer.PeerFrames;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
@@ -25,8 +22,6 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
 class RequestIdsAfterRestartTest {
-
-    private static final Membership MEMBERS = Membership.of("1=local:1", "2=local:2", "3=local:3");
 
     /** Records the ids of a node's requests to its peers, across restarts. */
     private static final class RequestIdRecorder extends PassingTransport {
@@ -64,24 +59,19 @@ class RequestIdsAfterRestartTest {
 
     @Test
     void request_ids_are_not_reused_after_a_restart() {
-        List<MemoryStorage> disks = List.of(new MemoryStorage(), new MemoryStorage(), new MemoryStorage());
         List<Queue<String>> requestIds =
                 List.of(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
-        for (int life = 1; life <= 2; life++) { // At least one of the three nodes is a follower in both runs.
-            LocalNetwork network = new LocalNetwork(life);
-            List<PaxosNode<Long, Long>> nodes = new ArrayList<>();
-            for (int id = 1; id <= 3; id++) {
-                nodes.add(PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
-                        .member(id, MEMBERS)
-                        .storage(disks.get(id - 1))
-                        .transport(new RequestIdRecorder(network.transport(id), requestIds.get(id - 1)))
-                        .start());
+        try (Cluster cluster = new Cluster(3)) {
+            cluster.customizer = (id, builder) ->
+                    builder.transport(new RequestIdRecorder(cluster.network.transport(id), requestIds.get(id - 1)));
+            for (int run = 1; run <= 2; run++) { // At least one of the three nodes is a follower in both runs.
+                cluster.startAll();
+                for (PaxosNode<Long, Long> node : cluster.nodes.values()) {
+                    node.propose(1L).join();
+                    node.read(Consistency.LINEARIZABLE, () -> 0L).join();
+                }
+                cluster.nodes.values().forEach(PaxosNode::close);
             }
-            for (PaxosNode<Long, Long> node : nodes) {
-                node.propose(1L, Cluster.LONG).join();
-                node.read(Consistency.LINEARIZABLE, () -> 0L, Cluster.LONG).join();
-            }
-            nodes.forEach(PaxosNode::close);
         }
         assertThat(requestIds).allSatisfy(ofOne -> assertThat(ofOne).doesNotHaveDuplicates());
         assertThat(requestIds.stream().mapToInt(Queue::size).sum()).isPositive();

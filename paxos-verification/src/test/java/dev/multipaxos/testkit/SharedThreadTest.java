@@ -8,7 +8,7 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
@@ -26,7 +26,7 @@ class SharedThreadTest {
     }
 
     private static PaxosNode<Long, Long> start(Transport transport, CompletableFuture<Throwable> stopped) {
-        return PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
+        return PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                 .member(1, Membership.of("1=127.0.0.1:1"))
                 .bind("127.0.0.1:0")
                 .storage(new MemoryStorage())

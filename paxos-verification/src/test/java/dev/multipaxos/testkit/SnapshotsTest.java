@@ -1,13 +1,20 @@
 package dev.multipaxos.testkit;
 
 import static dev.multipaxos.fixtures.Cluster.await;
+import static dev.multipaxos.testkit.SnapshotSupport.ON_DEMAND;
+import static dev.multipaxos.testkit.SnapshotSupport.SMALL;
+import static dev.multipaxos.testkit.SnapshotSupport.recordSnapshots;
+import static dev.multipaxos.testkit.SnapshotSupport.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
+import dev.multipaxos.Snapshot;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.FileStorage;
@@ -16,23 +23,76 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests complete nodes that take snapshots, trim their journals and restart. */
 @Timeout(120)
-class SnapshotsTest extends SummingNodes {
+class SnapshotsTest {
+
+    /** A counter whose snapshots can be blocked or made to fail. */
+    private static final class FaultyCounter extends Counter {
+        volatile @Nullable RuntimeException inSnapshot;
+        volatile @Nullable RuntimeException inWriting;
+        volatile CountDownLatch mayWrite = new CountDownLatch(0);
+
+        @Override
+        public Snapshot snapshot() {
+            if (inSnapshot != null) {
+                throw inSnapshot;
+            }
+            Snapshot captured = super.snapshot();
+            return out -> {
+                try {
+                    assertThat(mayWrite.await(Cluster.LONG.toSeconds(), TimeUnit.SECONDS))
+                            .isTrue();
+                } catch (InterruptedException e) {
+                    throw new IllegalStateException(e);
+                }
+                if (inWriting != null) {
+                    throw inWriting;
+                }
+                captured.writeTo(out);
+            };
+        }
+    }
+
+    private final Queue<Long> taken = new ConcurrentLinkedQueue<>();
+    private final Cluster single = newCluster(1);
+    private final Cluster cluster = newCluster(3);
+
+    private Cluster newCluster(int size) {
+        Cluster created = new Cluster(size);
+        created.retention = ON_DEMAND;
+        created.listener = recordSnapshots(taken);
+        return created;
+    }
+
+    @AfterEach
+    void close() {
+        single.close();
+        cluster.close();
+    }
+
+    private static long increment(PaxosNode<Long, Long> node) {
+        return node.propose(1L).join();
+    }
 
     @Test
     void a_node_starts_from_its_snapshot_and_replays_only_the_commands_after_it() {
-        PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
+        PaxosNode<Long, Long> node = single.start(1);
         assertThat(node.snapshot().join()).as("no slot has been executed").isZero();
         for (int i = 0; i < 50; i++) {
-            propose(node, 1);
+            increment(node);
         }
         long slot = node.snapshot().join();
         assertThat(node.snapshot().join())
@@ -42,90 +102,95 @@ class SnapshotsTest extends SummingNodes {
         assertThat(taken).containsExactly(slot);
         assertThat(node.status().snapshot().slot()).isEqualTo(slot);
         assertThat(node.status().snapshot().time()).isNotNull();
-        propose(node, 1);
-        await(() -> disks[1].trimmedUpTo(1) == slot);
-        crash(1);
+        increment(node);
+        await(() -> single.disk(1).trimmedUpTo(1) == slot);
+        single.crash(1);
 
-        PaxosNode<Long, Long> again = start(1, 1, ON_DEMAND);
+        PaxosNode<Long, Long> again = single.start(1);
         assertThat(again.status().snapshot().slot()).isEqualTo(slot);
-        assertThat(propose(again, 1)).isEqualTo(52);
-        assertThat(sums[1].applied).isLessThan(10);
-        assertThat(sums[1].restored).isEqualTo(1);
+        assertThat(increment(again)).isEqualTo(52);
+        assertThat(single.counter(1).applied).isLessThan(10);
+        assertThat(single.counter(1).restored).isEqualTo(1);
     }
 
     @Test
     void three_nodes_take_snapshots_as_their_journals_grow_and_restart_from_them() {
+        cluster.retention = SMALL;
         for (int life = 1; life <= 4; life++) {
             for (int id = 1; id <= 3; id++) {
-                start(id, 3, SMALL);
-                assertThat(sums[id].restored)
+                cluster.start(id);
+                assertThat(cluster.counter(id).restored)
                         .as("restores its own snapshot, and possibly one from a peer")
                         .isGreaterThanOrEqualTo(life == 1 ? 0 : 1);
             }
             for (int i = 0; i < 60; i++) {
-                assertThat(propose(node(1 + i % 3), 1)).isEqualTo(60L * (life - 1) + i + 1);
+                assertThat(increment(cluster.node(1 + i % 3))).isEqualTo(60L * (life - 1) + i + 1);
             }
             for (int id = 1; id <= 3; id++) {
-                PaxosNode<?, ?> node = nodes[id];
+                PaxosNode<?, ?> node = cluster.node(id);
                 await(() -> node.status().snapshot().slot() > 0); // Followers take snapshots too.
             }
             long sum = 60L * life;
-            await(() -> sums[1].sum == sum && sums[2].sum == sum && sums[3].sum == sum);
+            await(() ->
+                    cluster.counter(1).sum == sum && cluster.counter(2).sum == sum && cluster.counter(3).sum == sum);
             for (int id = 1; id <= 3; id++) {
-                crash(id);
+                cluster.crash(id);
             }
         }
         for (int id = 1; id <= 3; id++) {
-            assertThat(sums[id].applied).isLessThan(240);
+            assertThat(cluster.counter(id).applied).isLessThan(240);
         }
     }
 
     @Test
     void an_exception_while_capturing_or_writing_a_snapshot_fails_only_that_snapshot() {
-        PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
-        propose(node, 1);
-        sums[1].inSnapshot = new IllegalArgumentException("no picture today");
+        FaultyCounter counter = new FaultyCounter();
+        PaxosNode<Long, Long> node = single.start(1, counter);
+        increment(node);
+        counter.inSnapshot = new IllegalArgumentException("capture failed");
         assertThatThrownBy(() -> node.snapshot().join())
                 .hasCauseInstanceOf(PaxosException.SnapshotFailed.class)
-                .hasMessageContaining("no picture today");
-        sums[1].inSnapshot = null;
-        sums[1].inWriting = new IllegalArgumentException("no ink");
+                .hasMessageContaining("capture failed");
+        counter.inSnapshot = null;
+        counter.inWriting = new IllegalArgumentException("write failed");
         assertThatThrownBy(() -> node.snapshot().join())
                 .hasCauseInstanceOf(PaxosException.SnapshotFailed.class)
-                .hasMessageContaining("no ink");
+                .hasMessageContaining("write failed");
         assertThat(node.status().snapshot().slot()).isZero();
-        assertThat(disks[1].trimmedUpTo(1)).isZero();
-        sums[1].inWriting = null;
-        propose(node, 1);
+        assertThat(single.disk(1).trimmedUpTo(1)).isZero();
+        counter.inWriting = null;
+        increment(node);
         assertThat(node.snapshot().join()).isPositive();
     }
 
     @Test
     void a_snapshot_that_fails_on_a_full_disk_is_retried_when_the_journal_has_grown() {
-        PaxosNode<Long, Long> node = start(1, 1, SMALL);
-        disks[1].failNextSnapshot("no space left on device");
-        while (node.status().snapshot().slot()
-                == 0) { // The loop does not depend on the journal's growth rate or the time of the first attempt.
-            propose(node, 1);
+        single.retention = SMALL;
+        PaxosNode<Long, Long> node = single.start(1);
+        single.disk(1).failNextSnapshot("no space left on device");
+        // The loop does not depend on the journal's growth rate or the time of the first attempt.
+        while (node.status().snapshot().slot() == 0) {
+            increment(node);
         }
         assertThat(node.status().failure()).isNull();
     }
 
     @Test
     void commands_are_executed_while_a_snapshot_is_written_and_only_one_is_written_at_a_time() {
-        PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
-        propose(node, 1);
-        sums[1].mayWrite = new CountDownLatch(1);
+        FaultyCounter counter = new FaultyCounter();
+        PaxosNode<Long, Long> node = single.start(1, counter);
+        increment(node);
+        counter.mayWrite = new CountDownLatch(1);
         CompletableFuture<Long> first = node.snapshot();
         long during = 0;
         for (int i = 0; i < 100; i++) {
-            during = propose(node, 1);
+            during = increment(node);
         }
         CompletableFuture<Long> second = node.snapshot();
         CompletableFuture<Long> third = node.snapshot();
         assertThat(during).isEqualTo(101);
         assertThat(first).isNotDone();
-        sums[1].mayWrite.countDown();
+        counter.mayWrite.countDown();
         assertThat(second.join())
                 .as("covers all slots that were executed before the request")
                 .isGreaterThan(first.join());
@@ -136,46 +201,47 @@ class SnapshotsTest extends SummingNodes {
 
     @Test
     void closing_a_node_while_it_writes_a_snapshot_leaves_no_partial_snapshot() {
-        PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
-        propose(node, 1);
+        FaultyCounter counter = new FaultyCounter();
+        PaxosNode<Long, Long> node = single.start(1, counter);
+        increment(node);
         CompletableFuture<Long> open;
-        sums[1].mayWrite = new CountDownLatch(1);
+        counter.mayWrite = new CountDownLatch(1);
         open = node.snapshot();
         Thread closing = new Thread(node::close);
         closing.start();
         assertThatThrownBy(open::join).hasCauseInstanceOf(PaxosException.NodeStopped.class);
-        sums[1].mayWrite.countDown();
+        counter.mayWrite.countDown();
         await(() -> !closing.isAlive());
-        PaxosNode<Long, Long> again = start(1, 1, ON_DEMAND);
-        assertThat(propose(again, 1)).isEqualTo(2);
+        PaxosNode<Long, Long> again = single.start(1);
+        assertThat(increment(again)).isEqualTo(2);
     }
 
     @Test
     void a_corrupt_snapshot_is_ignored_while_the_log_starts_at_the_first_slot() {
-        PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
-        propose(node, 1);
+        PaxosNode<Long, Long> node = single.start(1);
+        increment(node);
         long slot = executedSlot(node);
         storeMalformedSnapshot(slot);
-        disks[1].damageSnapshot(1);
+        single.disk(1).damageSnapshot(1);
         node.close();
 
-        PaxosNode<Long, Long> again = start(1, 1, ON_DEMAND);
+        PaxosNode<Long, Long> again = single.start(1);
         assertThat(again.status().snapshot().slot()).isZero();
         assertThat(again.status().log().rebuilding()).isFalse();
-        assertThat(propose(again, 1)).isEqualTo(2);
+        assertThat(increment(again)).isEqualTo(2);
         assertThat(again.snapshot().join()).isGreaterThan(slot);
     }
 
     @Test
     void a_malformed_snapshot_is_not_passed_to_the_state_machine() {
-        PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
-        propose(node, 1);
+        PaxosNode<Long, Long> node = single.start(1);
+        increment(node);
         long slot = executedSlot(node);
         storeMalformedSnapshot(slot);
         node.close();
 
-        assertThat(propose(start(1, 1, ON_DEMAND), 1)).isEqualTo(2);
-        assertThat(sums[1].restored).isZero();
+        assertThat(increment(single.start(1))).isEqualTo(2);
+        assertThat(single.counter(1).restored).isZero();
     }
 
     /** Returns the slot of the only command. The status may show it only after the command has returned. */
@@ -186,25 +252,26 @@ class SnapshotsTest extends SummingNodes {
 
     /** Stores a snapshot with valid checksums and malformed content. */
     private void storeMalformedSnapshot(long slot) {
-        store(disks[1], slot, new byte[] {7, 7, 7});
+        store(single.disk(1), slot, new byte[] {7, 7, 7});
     }
 
     @Test
     void a_start_without_the_snapshot_that_a_trimmed_log_needs_reports_the_missing_file() throws StorageException {
-        PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
-        propose(node, 1);
+        PaxosNode<Long, Long> node = single.start(1);
+        increment(node);
         long slot = node.snapshot().join();
-        await(() -> disks[1].trimmedUpTo(1) == slot);
+        await(() -> single.disk(1).trimmedUpTo(1) == slot);
         node.close();
         MemoryStorage empty = new MemoryStorage();
         empty.open(1, Bytes.EMPTY);
         DurableStorage without = (DurableStorage) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {DurableStorage.class},
-                (proxy, method, arguments) ->
-                        method.getName().equals("snapshots") ? empty.snapshots() : method.invoke(disks[1], arguments));
+                (proxy, method, arguments) -> method.getName().equals("snapshots")
+                        ? empty.snapshots()
+                        : method.invoke(single.disk(1), arguments));
 
-        assertThatThrownBy(() -> start(1, 1, ON_DEMAND, without))
+        assertThatThrownBy(() -> single.start(1, without))
                 .isInstanceOf(PaxosException.StartFailed.class)
                 .hasMessageContaining("MISSING_FILE")
                 .hasMessageContaining("trimmed up to slot " + slot)
@@ -214,26 +281,25 @@ class SnapshotsTest extends SummingNodes {
     @Test
     void snapshots_allow_old_files_to_be_deleted_and_every_restart_recovers_the_full_state(@TempDir Path directory)
             throws IOException {
-        Retention often = Retention.defaults()
+        single.retention = Retention.defaults()
                 .withSnapshotEveryBytes(40_000)
                 .withKeepBytes(0)
                 .withUnverifiedSnapshotLogBytes(0);
         Path place = directory.resolve("node-1");
         long sum = 0;
         for (int life = 1; life <= 4; life++) {
-            PaxosNode<Long, Long> node =
-                    start(1, 1, often, FileStorage.at(place).withSegmentBytes(16 << 10));
+            PaxosNode<Long, Long> node = single.start(1, FileStorage.at(place).withSegmentBytes(16 << 10));
             for (int i = 0; i < 400; i++) {
                 sum++;
-                assertThat(propose(node, 1)).isEqualTo(sum);
+                assertThat(increment(node)).isEqualTo(sum);
             }
             long before = node.status().snapshot().slot();
             await(() -> node.status().snapshot().slot() > 0);
             assertThat(node.snapshot().join()).isGreaterThanOrEqualTo(before);
             node.close();
-            assertThat(sums[1].restored).isEqualTo(life == 1 ? 0 : 1);
+            assertThat(single.counter(1).restored).isEqualTo(life == 1 ? 0 : 1);
         }
-        start(1, 1, often, FileStorage.at(place).withSegmentBytes(16 << 10)).close(); // Deletes leftover files.
+        single.start(1, FileStorage.at(place).withSegmentBytes(16 << 10)).close(); // Deletes leftover files.
         assertThat(size(place))
                 .as("directory size after four runs of 400 commands each")
                 .isLessThan(10L * (16 << 10));

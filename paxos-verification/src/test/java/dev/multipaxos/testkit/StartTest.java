@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
-import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException.InvalidConfiguration;
 import dev.multipaxos.PaxosException.StartFailed;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
@@ -22,10 +20,8 @@ import java.net.ServerSocket;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,7 +46,7 @@ class StartTest {
     }
 
     private PaxosNode.Builder<Long, Long> node() {
-        return node(new Cluster.Counter()).storage(FileStorage.at(directory));
+        return node(new Counter()).storage(FileStorage.at(directory));
     }
 
     private static void assertServes(PaxosNode<Long, Long> node, long sum) {
@@ -70,7 +66,7 @@ class StartTest {
 
     @Test
     void a_start_that_reuses_a_resource_of_a_running_node_fails_and_does_not_disturb_that_node() {
-        Cluster.Counter machine = new Cluster.Counter();
+        Counter machine = new Counter();
         FileStorage storage = FileStorage.at(directory);
         Transport transport = NettyTransport.tcp();
         PaxosNode.Builder<Long, Long> builder = node(machine).storage(storage).transport(transport);
@@ -104,7 +100,7 @@ class StartTest {
     void an_occupied_port_fails_the_start_with_advice_and_the_replayed_state_machine_cannot_be_reused()
             throws Exception {
         serve(3);
-        Cluster.Counter machine = new Cluster.Counter();
+        Counter machine = new Counter();
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String address = "127.0.0.1:" + taken.getLocalPort();
             assertThatThrownBy(() -> node(machine)
@@ -113,7 +109,7 @@ class StartTest {
                             .start())
                     .isInstanceOf(StartFailed.class)
                     .hasMessageContaining(address)
-                    .hasMessageContaining("a node that was not closed, end that")
+                    .hasMessageContaining("an unclosed node listens there, stop it")
                     .hasMessageContaining("bind(");
         }
         assertThat(machine.sum).isPositive();
@@ -128,7 +124,7 @@ class StartTest {
 
     @Test
     void the_unused_resources_of_a_failed_start_can_be_reused() {
-        Cluster.Counter machine = new Cluster.Counter();
+        Counter machine = new Counter();
         PaxosNode.Builder<Long, Long> builder = node(machine).storage(FileStorage.at(directory));
         try (PaxosNode<Long, Long> first = node().start()) {
             assertServes(first, 1);
@@ -141,53 +137,14 @@ class StartTest {
         }
     }
 
-    /** A durable counter that reports its last executed slot. */
-    private static final class Stored implements DurableStateMachine<Long, Long> {
-        private long sum;
-        private long slot;
-        private final List<Entry> entries = new ArrayList<>();
-
-        @Override
-        public Long apply(Context at, Long delta) {
-            return sum += delta;
-        }
-
-        @Override
-        public long open(Consumer<Entry> library) {
-            entries.forEach(library);
-            return slot;
-        }
-
-        @Override
-        public void executed(long upTo, List<Entry> changes) {
-            slot = upTo;
-            for (Entry change : changes) {
-                entries.removeIf(entry -> entry.key().equals(change.key()));
-                if (change.value() != null) {
-                    entries.add(change);
-                }
-            }
-        }
-
-        @Override
-        public long durableSlot() {
-            return slot;
-        }
-
-        @Override
-        public Snapshot snapshot() {
-            return out -> {};
-        }
-
-        @Override
-        public void install(long upTo, List<Entry> library, InputStream in) {
-            throw new AssertionError("a single node has no peer that could send a snapshot");
-        }
-    }
-
     @Test
     void a_durable_state_machine_can_be_reused_after_its_node_is_closed() {
-        Stored machine = new Stored();
+        StoredSum machine = new StoredSum() {
+            @Override
+            public void install(long slot, List<Entry> entries, InputStream in) {
+                throw new AssertionError("a single node has no peer that could send a snapshot");
+            }
+        };
         MemoryStorage disk = new MemoryStorage();
         for (int life = 1; life <= 3; life++) {
             try (PaxosNode<Long, Long> node = node(machine).storage(disk).start()) {
@@ -203,28 +160,21 @@ class StartTest {
     // ---- the starting thread
 
     /** Leaves the interrupt flag set, and records the context class loader. */
-    private static final class Interrupting implements StateMachine<Long, Long> {
-        private long sum;
+    private static final class Interrupting extends Counter {
         private final List<ClassLoader> loaders = new CopyOnWriteArrayList<>();
 
         @Override
         public Long apply(Context at, Long delta) {
             loaders.add(Thread.currentThread().getContextClassLoader());
             Thread.currentThread().interrupt();
-            return sum += delta;
-        }
-
-        @Override
-        public Snapshot snapshot() {
-            long captured = sum;
-            return out -> out.write((int) captured);
+            return super.apply(at, delta);
         }
 
         @Override
         public void restore(InputStream in) throws IOException {
             loaders.add(Thread.currentThread().getContextClassLoader());
             Thread.currentThread().interrupt();
-            sum = in.read();
+            super.restore(in);
         }
     }
 

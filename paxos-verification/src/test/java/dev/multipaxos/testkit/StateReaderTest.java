@@ -11,7 +11,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
 import dev.multipaxos.StateReader;
-import dev.multipaxos.fixtures.Cluster.Counter;
+import dev.multipaxos.fixtures.Counter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -80,7 +80,7 @@ class StateReaderTest {
         try (var node = alone(new Replacing())) {
             assertThatThrownBy(() -> node.reader(String.class))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessage("the state machine of this node is a " + Replacing.class.getName() + " around a "
+                    .hasMessage("the state machine of this node is a " + Replacing.class.getName() + " wrapping a "
                             + Counter.class.getName() + ", and no java.lang.String");
         }
     }

@@ -1,12 +1,10 @@
 package dev.multipaxos.testkit;
 
 import dev.multipaxos.DurableStateMachine;
-import dev.multipaxos.Snapshot;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -16,10 +14,9 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /** A sum in a store that outlives its node: {@link #reopened} returns what the next process would find. */
-final class StoredSum implements DurableStateMachine<Long, Long> {
+class StoredSum extends Counter implements DurableStateMachine<Long, Long> {
 
     private final Map<Bytes, Entry> entries = new HashMap<>();
-    private volatile long sum;
     private volatile long slot;
 
     StoredSum() {}
@@ -63,13 +60,6 @@ final class StoredSum implements DurableStateMachine<Long, Long> {
     }
 
     @Override
-    public Long apply(Context at, Long delta) {
-        long next = sum + delta;
-        sum = next;
-        return next;
-    }
-
-    @Override
     public void executed(long executed, List<Entry> changed) {
         slot = executed;
         changed.forEach(entry -> entries.compute(entry.key(), (key, old) -> entry.value() == null ? null : entry));
@@ -81,14 +71,13 @@ final class StoredSum implements DurableStateMachine<Long, Long> {
     }
 
     @Override
-    public Snapshot snapshot() {
-        long captured = sum;
-        return out -> new DataOutputStream(out).writeLong(captured);
+    public void restore(InputStream in) {
+        DurableStateMachine.super.restore(in);
     }
 
     @Override
     public void install(long installed, List<Entry> all, InputStream in) throws IOException {
-        sum = new DataInputStream(in).readLong();
+        super.restore(in);
         entries.clear();
         executed(installed, all);
     }

@@ -146,7 +146,7 @@ class UnverifiedSnapshotsTest {
                         .hasMessageContaining("restore")
                         .hasMessageContaining("writeTo")
                         .hasMessageContaining("flush()");
-                assertThat(e).hasMessageContaining("The next start does without this snapshot");
+                assertThat(e).hasMessageContaining("The next start skips this snapshot");
                 refused++;
                 start(id, size, program, Retention.defaults(), disks[id]);
             }
@@ -313,7 +313,7 @@ class UnverifiedSnapshotsTest {
         for (int i = 0; i < 3; i++) {
             assertThatThrownBy(() -> start(1, 1, Program.READS_MORE, Retention.defaults(), disks[1]))
                     .isInstanceOf(PaxosException.StartFailed.class)
-                    .hasMessageContaining("The snapshot stays");
+                    .hasMessageContaining("The snapshot is kept");
         }
         startAll(1, Program.RIGHT);
         assertThat(machines[1].all).isEqualTo(numbers(5));
@@ -353,7 +353,7 @@ class UnverifiedSnapshotsTest {
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(() -> startAndKeepNoLog(Program.READS_MORE))
                     .isInstanceOf(PaxosException.StartFailed.class)
-                    .hasMessageContaining("The snapshot stays");
+                    .hasMessageContaining("The snapshot is kept");
         }
         startAndKeepNoLog(Program.RIGHT);
         assertThat(machines[1].all).isEqualTo(numbers(5, 7));
@@ -374,7 +374,7 @@ class UnverifiedSnapshotsTest {
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(other::start)
                     .isInstanceOf(PaxosException.StartFailed.class)
-                    .hasMessageContaining("founded otherwise");
+                    .hasMessageContaining("bootstrapped with a different configuration");
         }
         assertThat(untouched.all).isEmpty();
     }
@@ -391,13 +391,13 @@ class UnverifiedSnapshotsTest {
         nodes.get(0).snapshot().join();
         crashAll(1);
         assertThatThrownBy(() -> start(1, 1, Program.WRITES_NOTHING, little, disks[1]))
-                .hasMessageContaining("The next start does without");
+                .hasMessageContaining("The next start skips");
         start(1, 1, Program.WRITES_NOTHING, little, disks[1]); // A supervisor restarts it unnoticed.
         propose(500);
         await(() -> nodes.get(0).status().snapshot().slot() > 0);
         crashAll(1);
         assertThatThrownBy(() -> start(1, 1, Program.RIGHT, little, disks[1])) // The latest snapshot has the same bug.
-                .hasMessageContaining("The next start does without");
+                .hasMessageContaining("The next start skips");
         start(1, 1, Program.RIGHT, little, disks[1]);
         await(() -> machines[1].all.size() >= 505); // The last chosen slots are executed once the node leads.
         assertThat(machines[1].all).isEqualTo(numbers(5, 500));

@@ -248,7 +248,7 @@ class VersionsTest {
         assertThatThrownBy(() -> start(2, 2))
                 .isInstanceOf(PaxosException.StartFailed.class)
                 .hasMessageContaining(
-                        "node 2 runs version 2 of the application, and the cluster has gone on to version 3: "
+                        "node 2 runs version 2 of the application, but the cluster has moved to version 3: "
                                 + "start it with version 3 or a later one");
         assertThat(last.touched).isFalse();
 
@@ -288,7 +288,7 @@ class VersionsTest {
                 .isInstanceOf(CompletionException.class)
                 .cause()
                 .isInstanceOf(PaxosException.NotExecuted.class)
-                .hasMessageContaining("the cluster takes 1048576 until all members run with Limits.valueBytes 3145728");
+                .hasMessageContaining("the limit is 1048576 until all members run with Limits.valueBytes 3145728");
 
         assertThat(requireNonNull(nodes.get(2)).status().membership().valueBytes())
                 .isEqualTo(1 << 20);
@@ -302,8 +302,7 @@ class VersionsTest {
         stop(1);
         limits = Limits.defaults();
         assertThatThrownBy(() -> start(1, 0))
-                .hasMessageContaining(
-                        "Limits.valueBytes as the cluster was founded, and the cluster has gone on to 3145728");
+                .hasMessageContaining("Limits.valueBytes as set at bootstrap, but the cluster has moved to 3145728");
     }
 
     private long connectedTo(int id) {
@@ -328,7 +327,9 @@ class VersionsTest {
                 // It is needed until the change is settled.
                 requireNonNull(nodes.get(leader)).members().remove(follower);
         Cluster.await(() -> change.future().isDone()
-                || change.progress().why().contains("a version of the library that does not know changes"));
+                || change.progress()
+                        .why()
+                        .contains("a version of the library that does not support membership changes"));
         assertThat(change.future()).isNotDone();
 
         earlier = 0;

@@ -6,7 +6,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Watch;
 import dev.multipaxos.fixtures.Cluster;
-import dev.multipaxos.fixtures.Cluster.Counter;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.util.ArrayList;
 import java.util.Collections;

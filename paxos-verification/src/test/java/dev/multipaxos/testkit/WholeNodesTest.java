@@ -13,6 +13,7 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.storage.FileStorage;
 import java.lang.reflect.Proxy;
@@ -288,7 +289,7 @@ class WholeNodesTest {
     @ValueSource(booleans = {false, true})
     void a_storage_failure_stops_the_node_and_is_reported_as_the_cause(boolean forceOnLoop) throws Exception {
         try (Cluster cluster = new Cluster(1)) {
-            cluster.forceOnLoop = forceOnLoop;
+            cluster.customizer = (id, builder) -> builder.forceOnLoop(forceOnLoop);
             CompletableFuture<Throwable> reported = new CompletableFuture<>();
             cluster.listener = new NodeListener() {
                 @Override
@@ -315,7 +316,7 @@ class WholeNodesTest {
     @Test
     void no_acknowledged_command_is_lost_when_the_event_loop_calls_fsync() {
         try (Cluster cluster = new Cluster(3)) {
-            cluster.forceOnLoop = true;
+            cluster.customizer = (id, builder) -> builder.forceOnLoop(true);
             cluster.startAll();
             long answered = 0;
             for (int round = 0; round < 3; round++) {
@@ -338,7 +339,7 @@ class WholeNodesTest {
     @Test
     void an_interrupt_flag_on_the_event_loop_does_not_close_the_journal_file(@TempDir Path directory) {
         EventLoopHook eventLoopHook = new EventLoopHook(new LocalNetwork(1).transport(1));
-        try (PaxosNode<Long, Long> node = PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
+        try (PaxosNode<Long, Long> node = PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                 .member(1, Membership.of("1=local:1"))
                 .storage(FileStorage.at(directory))
                 .transport(eventLoopHook.transport())

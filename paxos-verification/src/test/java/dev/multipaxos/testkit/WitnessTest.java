@@ -3,7 +3,6 @@ package dev.multipaxos.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
@@ -13,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -30,22 +30,16 @@ class WitnessTest {
         cluster.close();
     }
 
-    private PaxosNode<Long, Long> start(int id) {
-        Cluster.Counter counter = new Cluster.Counter();
-        PaxosNode<Long, Long> node = run(PaxosNode.builder(counter, Codec.int64(), Codec.int64()), id);
-        cluster.counters.put(id, counter);
-        cluster.nodes.put(id, node);
-        return node;
+    @BeforeEach
+    void configure() {
+        cluster.retention = SMALL;
     }
 
     private PaxosNode<Void, Void> startWitness() {
-        return run(PaxosNode.witness(), 3);
-    }
-
-    private <C, R> PaxosNode<C, R> run(PaxosNode.Builder<C, R> builder, int id) {
-        return builder.member(id, cluster.membership())
-                .storage(cluster.disk(id))
-                .transport(cluster.network.transport(id))
+        return PaxosNode.witness()
+                .member(3, cluster.membership())
+                .storage(cluster.disk(3))
+                .transport(cluster.network.transport(3))
                 .timing(cluster.timing)
                 .retention(SMALL)
                 .start();
@@ -64,8 +58,8 @@ class WitnessTest {
 
     @Test
     void the_cluster_survives_the_loss_of_any_one_member() throws Exception {
-        start(1);
-        start(2);
+        cluster.start(1);
+        cluster.start(2);
         try (PaxosNode<Void, Void> witness = startWitness()) {
             Cluster.awaitFounded(cluster.node(1), cluster.node(2), witness);
             int leader = cluster.awaitLeader();
@@ -74,7 +68,7 @@ class WitnessTest {
             int other = 3 - leader;
             assertThat(get(cluster.node(other).propose(2L))).isEqualTo(7);
             Cluster.await(() -> witness.status().leader() == other);
-            start(leader);
+            cluster.start(leader);
             assertThat(get(cluster.node(leader).propose(1L))).isEqualTo(8);
         }
         assertThat(get(cluster.node(1).propose(2L))).isEqualTo(10);
@@ -82,8 +76,8 @@ class WitnessTest {
 
     @Test
     void a_member_recovers_data_that_only_the_witness_still_holds() throws Exception {
-        start(1);
-        start(2);
+        cluster.start(1);
+        cluster.start(2);
         try (PaxosNode<Void, Void> witness = startWitness()) {
             Cluster.awaitFounded(cluster.node(1), cluster.node(2), witness);
             get(cluster.node(1).propose(1L));
@@ -98,15 +92,15 @@ class WitnessTest {
             }
             long sum = get(cluster.node(1).propose(1L));
             cluster.crash(1); // Node 1 never returns.
-            start(2);
+            cluster.start(2);
             assertThat(get(cluster.node(2).propose(0L))).isEqualTo(sum);
         }
     }
 
     @Test
     void a_witness_restarts_with_its_snapshot_and_can_become_a_full_member() throws Exception {
-        start(1);
-        start(2);
+        cluster.start(1);
+        cluster.start(2);
         long slot;
         try (PaxosNode<Void, Void> witness = startWitness()) {
             Cluster.awaitFounded(cluster.node(1), cluster.node(2), witness);
@@ -117,13 +111,13 @@ class WitnessTest {
         try (PaxosNode<Void, Void> witness = startWitness()) {
             assertThat(witness.status().snapshot().slot()).isGreaterThanOrEqualTo(slot);
         }
-        start(3);
+        cluster.start(3);
         long sum = get(cluster.node(3).propose(0L));
         assertThat(sum).isEqualTo(1_000);
         cluster.crash(1);
         assertThat(get(cluster.node(3).propose(1L))).isEqualTo(sum + 1);
         cluster.crash(3);
-        start(1);
+        cluster.start(1);
         try (PaxosNode<Void, Void> witness = startWitness()) {
             assertThat(get(cluster.node(1).propose(1L))).isEqualTo(sum + 2);
             assertThat(witness.status().isLeader()).isFalse();
@@ -133,8 +127,8 @@ class WitnessTest {
     @Test
     @SuppressWarnings("NullAway") // The only value of a witness's command type is null.
     void operations_that_a_witness_does_not_support_fail_with_the_reason() throws Exception {
-        start(1);
-        start(2);
+        cluster.start(1);
+        cluster.start(2);
         try (PaxosNode<Void, Void> witness = startWitness()) {
             Cluster.awaitFounded(cluster.node(1), cluster.node(2), witness);
             get(cluster.node(1).propose(1L));
@@ -154,7 +148,7 @@ class WitnessTest {
                         .priority(3)
                         .start())
                 .isInstanceOf(PaxosException.InvalidConfiguration.class)
-                .hasMessageContaining("a witness cannot found a cluster alone")
-                .hasMessageContaining("priority 3 has no meaning for a witness");
+                .hasMessageContaining("a witness cannot bootstrap a cluster alone")
+                .hasMessageContaining("priority 3 has no effect on a witness");
     }
 }

@@ -7,6 +7,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.transport.netty.MemberList;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
@@ -57,13 +58,13 @@ class WrongClusterTest {
 
     @Test
     void a_joining_node_whose_seed_was_corrected_stops_without_serving_the_first_cluster() {
-        PaxosNode<Long, Long> staging = nodes.member("staging", 1, new Cluster.Counter());
-        nodes.member("production", 2, new Cluster.Counter()).propose(1_000L).join();
-        try (PaxosNode<Long, Long> mistaken = nodes.join("new", 3, new Cluster.Counter(), 1)) {
+        PaxosNode<Long, Long> staging = nodes.member("staging", 1, new Counter());
+        nodes.member("production", 2, new Counter()).propose(1_000L).join();
+        try (PaxosNode<Long, Long> mistaken = nodes.join("new", 3, new Counter(), 1)) {
             assertThat(mistaken.propose(7L).join()).isEqualTo(7);
         }
 
-        PaxosNode<Long, Long> corrected = nodes.join("new", 3, new Cluster.Counter(), 2, 3);
+        PaxosNode<Long, Long> corrected = nodes.join("new", 3, new Counter(), 2, 3);
 
         assertThatThrownBy(() -> corrected.propose(1L).join()).hasCauseInstanceOf(PaxosException.class);
         assertThat(awaitFailure(corrected))
@@ -74,28 +75,27 @@ class WrongClusterTest {
 
     @Test
     void a_joining_node_continues_if_one_of_its_seeds_is_a_member_of_its_cluster() {
-        nodes.member("own", 1, new Cluster.Counter());
-        nodes.member("other", 2, new Cluster.Counter());
-        try (PaxosNode<Long, Long> node = nodes.join("new", 3, new Cluster.Counter(), 1)) {
+        nodes.member("own", 1, new Counter());
+        nodes.member("other", 2, new Counter());
+        try (PaxosNode<Long, Long> node = nodes.join("new", 3, new Counter(), 1)) {
             node.propose(7L).join();
         }
 
-        assertThat(nodes.join("new", 3, new Cluster.Counter(), 2, 1).propose(1L).join())
-                .isEqualTo(8);
+        assertThat(nodes.join("new", 3, new Counter(), 2, 1).propose(1L).join()).isEqualTo(8);
     }
 
     @Test
     void a_joining_node_stops_if_its_cluster_was_bootstrapped_again_with_the_same_configuration() {
-        try (PaxosNode<Long, Long> first = nodes.member("first", 1, new Cluster.Counter());
-                PaxosNode<Long, Long> joiner = nodes.join("new", 2, new Cluster.Counter(), 1)) {
+        try (PaxosNode<Long, Long> first = nodes.member("first", 1, new Counter());
+                PaxosNode<Long, Long> joiner = nodes.join("new", 2, new Counter(), 1)) {
             first.propose(1L).join();
             joiner.propose(1L).join();
             joiner.snapshot().join();
         }
-        PaxosNode<Long, Long> second = nodes.member("second", 1, new Cluster.Counter());
+        PaxosNode<Long, Long> second = nodes.member("second", 1, new Counter());
         second.propose(100L).join();
 
-        assertThat(awaitFailure(nodes.join("new", 2, new Cluster.Counter(), 1))).hasMessageContaining("instance");
+        assertThat(awaitFailure(nodes.join("new", 2, new Counter(), 1))).hasMessageContaining("instance");
 
         assertThat(second.propose(0L).join()).isEqualTo(100);
     }
@@ -103,12 +103,12 @@ class WrongClusterTest {
     @ParameterizedTest(name = "the new cluster is in use: {0}")
     @ValueSource(booleans = {false, true})
     void a_client_does_not_continue_its_session_in_a_cluster_that_was_bootstrapped_again(boolean inUse) {
-        PaxosNode<Long, Long> first = nodes.member("first", 1, new Cluster.Counter());
+        PaxosNode<Long, Long> first = nodes.member("first", 1, new Counter());
         try (PaxosClient<Long, Long> client = client(1)) {
             client.propose(1L).join();
             client.listMembers().join();
             first.close();
-            PaxosNode<Long, Long> second = nodes.member("second", 1, new Cluster.Counter());
+            PaxosNode<Long, Long> second = nodes.member("second", 1, new Counter());
             if (inUse) {
                 second.propose(0L).join();
             }
@@ -127,21 +127,21 @@ class WrongClusterTest {
 
     @Test
     void a_client_does_not_list_outdated_members_from_a_joining_node_that_is_catching_up() {
-        try (PaxosNode<Long, Long> alone = nodes.member("1", 1, new Cluster.Counter())) {
+        try (PaxosNode<Long, Long> alone = nodes.member("1", 1, new Counter())) {
             alone.propose(1L).join();
         }
-        PaxosNode<Long, Long> first = nodes.join("1", 1, new Cluster.Counter(), 1);
+        PaxosNode<Long, Long> first = nodes.join("1", 1, new Counter(), 1);
         for (int i = 0; i < 3 * NamedNodes.RING; i++) {
             first.propose(1L).join();
         }
-        nodes.join("2", 2, new Cluster.Counter(), 1);
+        nodes.join("2", 2, new Counter(), 1);
         first.members().add(2).future().join();
         CountDownLatch applying = new CountDownLatch(1);
         CountDownLatch released = new CountDownLatch(1);
         nodes.join(
                 "3",
                 3,
-                new Cluster.Counter() {
+                new Counter() {
                     @Override
                     public Long apply(Context at, Long delta) {
                         applying.countDown();
@@ -165,7 +165,7 @@ class WrongClusterTest {
 
     @Test
     void a_member_without_a_leader_does_not_list_the_members_as_settled() {
-        nodes.member("1", 1, new Cluster.Counter(), 1, 2, 3);
+        nodes.member("1", 1, new Counter(), 1, 2, 3);
 
         try (PaxosClient<Long, Long> client = client(1)) {
             MemberList list = client.listMembers().join();
@@ -177,8 +177,8 @@ class WrongClusterTest {
 
     @Test
     void a_stale_copy_of_a_directory_is_rejected_even_after_many_failed_starts() throws IOException {
-        PaxosNode<Long, Long> first = nodes.member("1", 1, new Cluster.Counter(), 1, 2, 3);
-        PaxosNode<Long, Long> second = nodes.member("2", 2, new Cluster.Counter(), 1, 2, 3);
+        PaxosNode<Long, Long> first = nodes.member("1", 1, new Counter(), 1, 2, 3);
+        PaxosNode<Long, Long> second = nodes.member("2", 2, new Counter(), 1, 2, 3);
         try (PaxosNode<Long, Long> third = third("3")) {
             Cluster.awaitFounded(first, second, third);
             third.propose(1L).join();
@@ -205,19 +205,19 @@ class WrongClusterTest {
 
     @Test
     void a_copy_made_before_a_single_member_added_others_acknowledges_no_command() throws IOException {
-        try (PaxosNode<Long, Long> alone = nodes.member("1", 1, new Cluster.Counter())) {
+        try (PaxosNode<Long, Long> alone = nodes.member("1", 1, new Counter())) {
             alone.propose(1L).join();
         }
         copy("1");
-        try (PaxosNode<Long, Long> first = nodes.join("1", 1, new Cluster.Counter(), 1, 2, 3)) {
-            PaxosNode<Long, Long> second = nodes.join("2", 2, new Cluster.Counter(), 1);
-            PaxosNode<Long, Long> third = nodes.join("3", 3, new Cluster.Counter(), 1);
+        try (PaxosNode<Long, Long> first = nodes.join("1", 1, new Counter(), 1, 2, 3)) {
+            PaxosNode<Long, Long> second = nodes.join("2", 2, new Counter(), 1);
+            PaxosNode<Long, Long> third = nodes.join("3", 3, new Counter(), 1);
             first.members().change(Set.of(), Set.of(2, 3)).future().join();
             second.propose(1L).join();
             third.propose(1L).join();
         }
 
-        PaxosNode<Long, Long> copy = nodes.join("copy", 1, new Cluster.Counter(), 1, 2, 3);
+        PaxosNode<Long, Long> copy = nodes.join("copy", 1, new Counter(), 1, 2, 3);
 
         assertThatThrownBy(() -> copy.propose(1L).join()).hasCauseInstanceOf(PaxosException.class);
         assertThat(awaitFailure(copy)).hasMessageContaining("old copy");
@@ -233,7 +233,7 @@ class WrongClusterTest {
     }
 
     private PaxosNode<Long, Long> third(String directory) {
-        return nodes.member(directory, 3, new Cluster.Counter(), 1, 2, 3);
+        return nodes.member(directory, 3, new Counter(), 1, 2, 3);
     }
 
     private void failToStart(String directory) throws IOException {

@@ -3,13 +3,10 @@ package dev.multipaxos.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Member;
-import dev.multipaxos.Membership;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -35,15 +32,8 @@ class ZonesTest {
         cluster.close();
     }
 
-    private PaxosNode<Long, Long> join(Member self) {
-        PaxosNode<Long, Long> node = PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
-                .join(self, "local:4", "local:5")
-                .storage(cluster.disks.computeIfAbsent(self.id(), none -> new MemoryStorage()))
-                .transport(cluster.network.transport(self.id()))
-                .timing(cluster.timing)
-                .start();
-        cluster.nodes.put(self.id(), node);
-        return node;
+    private void join(Member self) {
+        cluster.join(self, "local:4", "local:5");
     }
 
     private static <T> T get(CompletableFuture<T> future) throws Exception {
@@ -76,7 +66,7 @@ class ZonesTest {
         startAll();
         join(new Member(6, "local:6"));
         MembershipChange change = cluster.node(1).members().add(6);
-        Cluster.await(() -> change.progress().why().contains("node 6 does not say in which zone it is"));
+        Cluster.await(() -> change.progress().why().contains("node 6 has not reported a zone"));
         assertThat(change.progress().stage()).isEqualTo(MembershipChange.Stage.WAITING);
         cluster.crash(6);
         join(new Member(6, "local:6", "west"));
@@ -90,10 +80,10 @@ class ZonesTest {
         assertThatThrownBy(() ->
                         get(cluster.node(1).members().withQuorums(4, 3).add(6).future()))
                 .hasCauseInstanceOf(PaxosException.NotExecuted.class)
-                .hasMessageContaining("quorums of 4 and 3 of 3 zones could miss each other");
+                .hasMessageContaining("quorums of 4 and 3 of 3 zones are invalid");
         get(cluster.node(1).members().withQuorums(3, 1).add(6).future());
         assertThatThrownBy(() -> get(cluster.node(1).members().remove(6).future()))
-                .hasMessageContaining("say with withQuorums(…) how many of the zones decide then");
+                .hasMessageContaining("specify with withQuorums(…) how many of the zones form a quorum");
     }
 
     @Test
@@ -101,7 +91,7 @@ class ZonesTest {
         cluster.startAll();
         get(cluster.node(1).propose(1L));
         MembershipChange change = cluster.node(1).members().withZones(true).change(Set.of(), Set.of());
-        Cluster.await(() -> change.progress().why().contains("does not say in which zone it is"));
+        Cluster.await(() -> change.progress().why().contains("has not reported a zone"));
         for (int id = 1; id <= 5; id++) {
             cluster.crash(id);
             join(new Member(id, "local:" + id, "east"));
@@ -148,14 +138,10 @@ class ZonesTest {
     void a_member_whose_zones_differ_from_the_bootstrap_configuration_fails_to_start() {
         startAll();
         cluster.crash(5);
-        Membership other = cluster.membership().withZones("east=1,2", "north=3,4", "west=5");
-        assertThatThrownBy(() -> PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
-                        .member(5, other)
-                        .storage(cluster.disk(5))
-                        .transport(cluster.network.transport(5))
-                        .start())
+        cluster.zones = new String[] {"east=1,2", "north=3,4", "west=5"};
+        assertThatThrownBy(() -> cluster.start(5))
                 .isInstanceOf(PaxosException.StartFailed.class)
                 .hasMessageContaining(
-                        "member 3 local:3 in zone east at the founding, local:3 in zone north now. Start the node with");
+                        "member 3 local:3 in zone east at bootstrap, local:3 in zone north now. Start the node with");
     }
 }

@@ -3,6 +3,7 @@ package dev.multipaxos.micrometer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.fixtures.Cluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,9 +29,9 @@ class FlightRecorderTest {
             List.of("Force", "Apply", "Snapshot", "LeaderChange")
                     .forEach(event -> recording.enable("multipaxos." + event).withThreshold(Duration.ZERO));
             recording.start();
-            try (Sums sums = new Sums(1)) {
-                sums.node(1).propose(1L).join();
-                sums.node(1).snapshot().join();
+            try (Cluster cluster = new Cluster(1).startAll()) {
+                cluster.node(1).propose(1L).join();
+                cluster.node(1).snapshot().join();
             }
             recording.stop();
             recording.dump(file);
@@ -64,8 +65,8 @@ class FlightRecorderTest {
 
         public static void main(String[] args) {
             boolean isThere = ModuleLayer.boot().findModule("jdk.jfr").isPresent();
-            try (Sums sums = new Sums(1)) {
-                System.out.println("the sum is " + sums.node(1).propose(1L).join() + ", the recorder is "
+            try (Cluster cluster = new Cluster(1).startAll()) {
+                System.out.println("the sum is " + cluster.node(1).propose(1L).join() + ", the recorder is "
                         + (isThere ? "there" : "not there"));
             }
         }

@@ -3,6 +3,7 @@ package dev.multipaxos.micrometer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.fixtures.Cluster;
 import io.micrometer.core.instrument.MockClock;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleConfig;
@@ -15,7 +16,7 @@ class HostMetricsTest {
     void groups_are_measured_together_until_the_metrics_are_closed() {
         MockClock clock = new MockClock();
         SimpleMeterRegistry registry = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
-        try (PaxosHost host = Sums.host()) {
+        try (PaxosHost host = CounterHost.start()) {
             HostMetrics metrics = new HostMetrics(host);
             metrics.bindTo(registry);
             int meters = registry.getMeters().size();
@@ -24,17 +25,17 @@ class HostMetricsTest {
                     .timer();
             assertThat(registry.get("paxos.host.groups").gauge().value()).isZero();
 
-            host.create(Sums.TYPE, "alice").join().propose(1L).join();
-            host.create(Sums.TYPE, "bob").join().propose(1L).join();
+            host.create(CounterHost.TYPE, "alice").join().propose(1L).join();
+            host.create(CounterHost.TYPE, "bob").join().propose(1L).join();
             clock.addSeconds(1);
 
-            Sums.await(() -> propose.count() == 2);
-            Sums.await(() -> registry.get("paxos.host.commands").counter().count() >= 2);
+            Cluster.await(() -> propose.count() == 2);
+            Cluster.await(() -> registry.get("paxos.host.commands").counter().count() >= 2);
             assertThat(registry.get("paxos.host.groups").gauge().value()).isEqualTo(2);
             assertThat(registry.getMeters()).hasSize(meters);
 
             metrics.close();
-            host.group(Sums.TYPE, "bob").propose(1L).join();
+            host.group(CounterHost.TYPE, "bob").propose(1L).join();
 
             assertThat(registry.getMeters()).isEmpty();
             assertThat(propose.count()).isEqualTo(2);

@@ -3,6 +3,7 @@ package dev.multipaxos.micrometer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.fixtures.Cluster;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -37,10 +38,10 @@ class MetricsPageTest {
 
     @Test
     void the_page_lists_every_metric_with_its_names_and_tags() throws IOException {
-        try (Sums sums = new Sums(3);
-                PaxosHost host = Sums.host()) {
+        try (Cluster cluster = new Cluster(3).startAll();
+                PaxosHost host = CounterHost.start()) {
             PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-            new PaxosMetrics(sums.node(1)).bindTo(registry);
+            new PaxosMetrics(cluster.node(1)).bindTo(registry);
             new HostMetrics(host).bindTo(registry);
             String exported = registry.scrape();
             Set<String> measured = new TreeSet<>();

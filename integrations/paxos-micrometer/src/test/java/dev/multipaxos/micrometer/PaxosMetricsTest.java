@@ -8,6 +8,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.testkit.MemoryStorage;
 import io.micrometer.core.instrument.Meter;
@@ -17,6 +19,7 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
@@ -36,8 +39,8 @@ class PaxosMetricsTest {
 
     @Test
     void the_operations_and_status_of_a_node_appear_in_the_registry() {
-        try (Sums sums = new Sums(1)) {
-            PaxosNode<Long, Long> node = sums.node(1);
+        try (Cluster cluster = new Cluster(1).startAll()) {
+            PaxosNode<Long, Long> node = cluster.node(1);
             new PaxosMetrics(node).bindTo(registry);
             node.propose(1L).join();
             node.read(Consistency.LINEARIZABLE, () -> 1).join();
@@ -70,14 +73,14 @@ class PaxosMetricsTest {
 
     @Test
     void a_health_problem_is_reported_with_its_reason() {
-        try (Sums sums = new Sums(1)) {
-            new PaxosMetrics(sums.node(1)).bindTo(registry);
-            Sums.await(() -> value("paxos.ready") == 1);
+        try (Cluster cluster = new Cluster(1).startAll()) {
+            new PaxosMetrics(cluster.node(1)).bindTo(registry);
+            Cluster.await(() -> value("paxos.ready") == 1);
             assertThat(registry.get("paxos.problem").gauges())
                     .hasSizeGreaterThan(5)
                     .allMatch(gauge -> gauge.value() == 0);
-            sums.disks.get(0).pretend(new DiskSpace(DiskSpace.Level.FULL, 5));
-            Sums.await(() -> value("paxos.ready") == 0);
+            cluster.disk(1).pretend(new DiskSpace(DiskSpace.Level.FULL, 5));
+            Cluster.await(() -> value("paxos.ready") == 0);
             assertThat(value("paxos.problem", "reason", "disk_full")).isEqualTo(1);
             assertThat(value("paxos.disk.space.level", "level", "full")).isEqualTo(1);
             assertThat(value("paxos.disk.usable")).isEqualTo(5);
@@ -86,10 +89,10 @@ class PaxosMetricsTest {
 
     @Test
     void a_closed_node_is_reported_as_stopped_until_its_metrics_are_closed() {
-        try (Sums sums = new Sums(1)) {
-            PaxosMetrics metrics = new PaxosMetrics(sums.node(1));
+        try (Cluster cluster = new Cluster(1).startAll()) {
+            PaxosMetrics metrics = new PaxosMetrics(cluster.node(1));
             metrics.bindTo(registry);
-            sums.node(1).close();
+            cluster.node(1).close();
             assertThat(value("paxos.role", "role", "stopped")).isEqualTo(1);
             assertThat(value("paxos.failed")).isZero();
             assertThat(value("paxos.ready"))
@@ -111,12 +114,12 @@ class PaxosMetricsTest {
 
     @Test
     void the_metrics_of_a_restarted_node_replace_those_of_its_previous_run() {
-        try (Sums sums = new Sums(1)) {
-            PaxosMetrics before = new PaxosMetrics(sums.node(1));
+        try (Cluster cluster = new Cluster(1).startAll()) {
+            PaxosMetrics before = new PaxosMetrics(cluster.node(1));
             before.bindTo(registry);
             int meters = registry.getMeters().size();
-            sums.node(1).close();
-            PaxosNode<Long, Long> again = sums.start(1, new MemoryStorage());
+            cluster.node(1).close();
+            PaxosNode<Long, Long> again = cluster.start(1, new MemoryStorage());
             PaxosMetrics after = new PaxosMetrics(again);
             after.bindTo(registry);
             assertThat(value("paxos.role", "role", "stopped")).isZero();
@@ -131,24 +134,24 @@ class PaxosMetricsTest {
 
     @Test
     void nodes_can_share_a_registry_and_a_removed_member_loses_its_peer_gauges() {
-        try (Sums sums = new Sums(3)) {
-            for (PaxosNode<Long, Long> node : sums.nodes) {
+        try (Cluster cluster = new Cluster(3).startAll()) {
+            for (PaxosNode<Long, Long> node : cluster.nodes.values()) {
                 new PaxosMetrics(node, Tags.of("cluster", "sums")).bindTo(registry);
             }
             assertThat(registry.get("paxos.peer.connected").gauges())
                     .hasSize(6)
                     .allSatisfy(
                             gauge -> assertThat(gauge.getId().getTag("cluster")).isEqualTo("sums"));
-            Sums.await(() -> value("paxos.peer.connected", "member", "1", "peer", "3") == 1);
-            sums.node(1).members().remove(3).future().join();
-            Sums.await(() -> registry.find("paxos.peer.connected")
+            Cluster.await(() -> value("paxos.peer.connected", "member", "1", "peer", "3") == 1);
+            cluster.node(1).members().remove(3).future().join();
+            Cluster.await(() -> registry.find("paxos.peer.connected")
                     .tag("peer", "3")
                     .gauges()
                     .isEmpty());
             assertThat(value("paxos.peer.connected", "member", "1", "peer", "2"))
                     .isEqualTo(1);
             assertThat(value("paxos.members", "member", "1")).isEqualTo(2);
-            Sums.await(() -> value("paxos.role", "member", "3", "role", "stopped") == 1);
+            Cluster.await(() -> value("paxos.role", "member", "3", "role", "stopped") == 1);
             assertThat(value("paxos.failed", "member", "3"))
                     .as("removal is not a failure")
                     .isZero();
@@ -160,23 +163,34 @@ class PaxosMetricsTest {
     @Test
     void the_gauge_of_a_removed_member_is_dropped_even_while_the_state_machine_lags() {
         CompletableFuture<Void> mayApply = new CompletableFuture<>();
-        try (Sums sums = new Sums(3)) {
-            sums.node(1).propose(1L).join();
-            Sums.await(() -> sums.node(1).status().leader() != 0);
-            int leader = sums.node(1).status().leader();
+        AtomicInteger blocked = new AtomicInteger();
+        try (Cluster cluster = new Cluster(3)) {
+            for (int id = 1; id <= 3; id++) {
+                int node = id;
+                cluster.start(id, new Counter() {
+                    @Override
+                    public Long apply(Context at, Long delta) {
+                        if (node == blocked.get()) {
+                            mayApply.join();
+                        }
+                        return super.apply(at, delta);
+                    }
+                });
+            }
+            Cluster.awaitFounded(cluster.node(1), cluster.node(2), cluster.node(3));
+            cluster.node(1).propose(1L).join();
+            Cluster.await(() -> cluster.node(1).status().leader() != 0);
+            int leader = cluster.node(1).status().leader();
             int slow = leader % 3 + 1;
             int removed = slow % 3 + 1;
-            new PaxosMetrics(sums.node(slow)).bindTo(registry);
-            sums.beforeApply = node -> {
-                if (node == slow) {
-                    mayApply.join();
-                }
-            };
+            new PaxosMetrics(cluster.node(slow)).bindTo(registry);
+            blocked.set(slow);
             try {
-                sums.node(leader).propose(1L).join();
-                sums.node(leader).members().remove(removed);
+                cluster.node(leader).propose(1L).join();
+                cluster.node(leader).members().remove(removed);
 
-                Sums.await(() -> registry.find("paxos.peer.connected").gauges().size() == 1);
+                Cluster.await(
+                        () -> registry.find("paxos.peer.connected").gauges().size() == 1);
                 assertThat(value("paxos.peer.connected", "peer", "" + leader)).isNotNaN();
             } finally {
                 mayApply.complete(null);
@@ -186,8 +200,8 @@ class PaxosMetricsTest {
 
     @Test
     void a_node_that_replaces_an_earlier_one_removes_the_gauges_of_former_members() {
-        try (Sums before = new Sums(3);
-                Sums after = new Sums(1)) {
+        try (Cluster before = new Cluster(3).startAll();
+                Cluster after = new Cluster(1).startAll()) {
             new PaxosMetrics(before.node(1)).bindTo(registry);
             new PaxosMetrics(before.node(1), Tags.of("cluster", "other")).bindTo(registry);
             before.node(1).close();
@@ -207,16 +221,16 @@ class PaxosMetricsTest {
         logger.addAppender(log);
         log.start();
         logger.setAdditive(false);
-        try (Sums orders = new Sums(1);
-                Sums stock = new Sums(1)) {
+        try (Cluster orders = new Cluster(1).startAll();
+                Cluster stock = new Cluster(1).startAll()) {
             new PaxosMetrics(orders.node(1), Tags.of("cluster", "orders")).bindTo(registry);
             new PaxosMetrics(orders.node(1)).bindTo(registry);
             assertThat(log.list).isEmpty();
             new PaxosMetrics(stock.node(1)).bindTo(registry);
             assertThat(log.list)
                     .singleElement()
-                    .satisfies(warning ->
-                            assertThat(warning.getFormattedMessage()).contains("node 1", "give each a tag of its own"));
+                    .satisfies(warning -> assertThat(warning.getFormattedMessage())
+                            .contains("node 1", "give each cluster its own tag"));
         } finally {
             logger.setAdditive(true);
             logger.detachAppender(log);
@@ -225,11 +239,11 @@ class PaxosMetricsTest {
 
     @Test
     void metrics_survive_garbage_collection_without_a_reference_to_the_binder() {
-        try (Sums sums = new Sums(1)) {
-            new PaxosMetrics(sums.node(1)).bindTo(registry);
+        try (Cluster cluster = new Cluster(1).startAll()) {
+            new PaxosMetrics(cluster.node(1)).bindTo(registry);
             double before = total("paxos.journal.written", "member", "1");
             System.gc();
-            sums.node(1).propose(1L).join();
+            cluster.node(1).propose(1L).join();
             assertThat(total("paxos.journal.written", "member", "1")).isGreaterThan(before);
         }
     }
@@ -245,21 +259,21 @@ class PaxosMetricsTest {
                 return id;
             }
         });
-        try (Sums sums = new Sums(1)) {
-            assertThatThrownBy(() -> new PaxosMetrics(sums.node(1)).bindTo(registry))
+        try (Cluster cluster = new Cluster(1).startAll()) {
+            assertThatThrownBy(() -> new PaxosMetrics(cluster.node(1)).bindTo(registry))
                     .hasMessageContaining("other tags");
             assertThat(registry.getMeters()).isEmpty();
-            assertThat(sums.node(1).propose(1L).join()).isEqualTo(1);
+            assertThat(cluster.node(1).propose(1L).join()).isEqualTo(1);
         }
     }
 
     @Test
     void filtering_out_a_metric_affects_neither_the_node_nor_other_metrics() {
         registry.config().meterFilter(MeterFilter.denyNameStartsWith("paxos.propose"));
-        try (Sums sums = new Sums(1)) {
-            PaxosMetrics metrics = new PaxosMetrics(sums.node(1));
+        try (Cluster cluster = new Cluster(1).startAll()) {
+            PaxosMetrics metrics = new PaxosMetrics(cluster.node(1));
             metrics.bindTo(registry);
-            sums.node(1).propose(1L).join();
+            cluster.node(1).propose(1L).join();
             assertThat(registry.find("paxos.propose").timer()).isNull();
             assertThat(registry.find("paxos.apply").timer()).isNotNull();
             metrics.close();

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.fixtures.Cluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,25 +86,25 @@ class PrometheusTest {
                 program.isPresent(),
                 "there is no `prometheus` on the PATH: install Debian's package of that name, or conda-forge's");
         List<HttpServer> servers = new ArrayList<>();
-        try (Sums sums = new Sums(3)) {
-            for (PaxosNode<Long, Long> node : sums.nodes) {
+        try (Cluster cluster = new Cluster(3).startAll()) {
+            for (PaxosNode<Long, Long> node : cluster.nodes.values()) {
                 servers.add(MetricsServer.serve(node, 0));
             }
             List<Integer> ports = servers.stream()
                     .map(server -> server.getAddress().getPort())
                     .toList();
             try (Prometheus prometheus = new Prometheus(program.get(), directory, ALERTS, ports)) {
-                Sums.await(prometheus::isReady);
+                Cluster.await(prometheus::isReady);
                 Set<String> queries = dashboard();
                 queries.addAll(alerts());
                 for (String query : queries) {
                     while (!hasNumbers(prometheus.query(query))) {
-                        sums.nodes.forEach(PrometheusTest::work);
+                        cluster.nodes.values().forEach(PrometheusTest::work);
                     }
                 }
-                sums.disks.get(2).fail("the disk is gone");
+                cluster.disk(3).fail("the disk is gone");
                 while (!firing(prometheus).contains("PaxosNodeFailed")) {
-                    sums.node(1).propose(1L).join();
+                    cluster.node(1).propose(1L).join();
                 }
                 for (JsonNode rule : prometheus.ask("/api/v1/rules").findValue("rules")) {
                     assertThat(rule.get("health").textValue()).as("%s", rule).isEqualTo("ok");

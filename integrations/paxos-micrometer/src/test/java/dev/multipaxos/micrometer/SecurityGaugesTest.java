@@ -47,7 +47,7 @@ class SecurityGaugesTest {
                 new Class<?>[] {DurableStorage.class},
                 (proxy, method, arguments) ->
                         method.getName().equals("encryption") ? ROTATING : method.invoke(memory, arguments));
-        try (PaxosHost host = Sums.host(rotating)) {
+        try (PaxosHost host = CounterHost.start(rotating)) {
             new HostMetrics(host).bindTo(registry);
 
             assertThat(value("paxos.host.problem", "reason", "key_missing")).isEqualTo(1);

@@ -131,8 +131,8 @@ class StatusJsonTest {
 
     @Test
     void the_statuses_of_a_host_and_its_groups_are_serialised() {
-        try (PaxosHost host = Sums.host()) {
-            host.create(Sums.TYPE, "alice").join().propose(1L).join();
+        try (PaxosHost host = CounterHost.start()) {
+            host.create(CounterHost.TYPE, "alice").join().propose(1L).join();
 
             assertThat(json(host.status())
                             .at("/security/encryption/rotationFinished")
