@@ -127,7 +127,8 @@ class KeyringTest {
         keys.keys.put("2025", new SecretKeySpec(new byte[16], "AES"));
         assertThatThrownBy(keyring::choose).hasMessageContaining("key '2025' has 16 bytes, and must have 32");
         keys.failure = new IOException("the vault does not respond");
-        assertThatThrownBy(keyring::choose).hasMessageContaining("for new files: the vault does not respond.");
+        assertThatThrownBy(keyring::choose)
+                .hasMessageContaining("for new files cannot be determined: the vault does not respond.");
     }
 
     @Test

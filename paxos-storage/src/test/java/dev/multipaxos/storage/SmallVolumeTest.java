@@ -117,7 +117,8 @@ class SmallVolumeTest {
                     .isInstanceOf(StorageException.class)
                     .hasMessage(
                             "IO_FAILED: memory/: the volume has 300000 bytes, and segments of 65536 bytes need 393216."
-                                    + " Use a larger volume, or segments of at most 49152 bytes (FileStorage.withSegmentBytes).");
+                                    + " Use a larger volume, or segments of at most 49152 bytes"
+                                    + " (FileStorage.withSegmentBytes).");
         }
     }
 

@@ -774,7 +774,9 @@ class CrashEnumerationTest {
             return (high.getValue() << 32 | low.getValue()) ^ (long) before << 16;
         }
 
-        /** Checks the state after a crash (see {@link StorageRun#begin}), and that the journal accepts further appends. */
+        /**
+         * Checks the state after a crash (see {@link StorageRun#begin}), and that the journal accepts further appends.
+         */
         private void recovers(SortedMap<String, byte[]> files, ExpectedState expectedState, int depth, String what) {
             RecordedDisk disk = new RecordedDisk(files);
             // A deleted file that reappears after the crash also needs space.

@@ -55,7 +55,8 @@ final class AtomicRun<S, C, R> {
     /**
      * Runs a simulation.
      *
-     * @param failurePercent the percentage of calls with an unknown outcome, and also the percentage that fail definitely
+     * @param failurePercent the percentage of calls with an unknown outcome, and also the percentage that fail
+     *     definitely
      */
     static <S, C, R> AtomicRun<S, C, R> run(
             Specification<S, C, R> specification,

@@ -74,8 +74,8 @@ class WitnessCheckerTest {
         counter.answered(1, 1, 2, 1, 1);
         log.readAfter(1, 0);
         assertThat(ofCounter())
-                .containsExactly(
-                        "answers: #1 client 1 [1, 2] 1 -> 1 after slot 0 is not a read: it changes the state from 0 to 1");
+                .containsExactly("answers: #1 client 1 [1, 2] 1 -> 1 after slot 0 is not a read:"
+                        + " it changes the state from 0 to 1");
     }
 
     @Test
@@ -192,7 +192,8 @@ class WitnessCheckerTest {
         log.executed(2, 1, 1, 7);
         assertThat(ofCounter())
                 .containsExactly(
-                        "validity: #1 client 1 [5, 6] 1 -> 1 was executed in slot 1 index 0 at 4, before it was requested",
+                        "validity: #1 client 1 [5, 6] 1 -> 1 was executed in slot 1 index 0 at 4,"
+                                + " before it was requested",
                         "real time: #2 client 2 [5, 6] 1 -> 2 returned before it was executed in slot 1 index 1 at 7");
     }
 

@@ -112,7 +112,7 @@ class ClusterTestTest {
         Throwable first = failures(results).get(0);
         Matcher line = Pattern.compile("seed=(\\d+) .*event=\\d+: apply must not throw: slot \\d+, 13: node \\d.* threw"
                         + " java.lang.IllegalStateException: thirteen, and more; replay:"
-                        + " -Dtest='ClusterTestTest\\$Written#superstitious' -Dmultipaxos.simulation.seed=(\\d+),"
+                        + " -Dtest='ClusterTestTest\\$SampleTests#superstitious' -Dmultipaxos.simulation.seed=(\\d+),"
                         + " or @ClusterTest\\(seed = (\\d+)\\)")
                 .matcher(first.getMessage());
         assertThat(line.matches()).as(first.getMessage()).isTrue();

@@ -112,7 +112,7 @@ class BrokenStoresTest {
     void a_snapshot_that_is_installed_into_the_old_data_is_caught() {
         assertThat(caught(Cumulative::new))
                 .matches("snapshot: .*; a state machine that held an earlier slot"
-                        + " and then installed the snapshot has another .*");
+                        + " and then installed the snapshot produces a different snapshot: .*");
     }
 
     /** Keeps the library's old entries in addition to those of an installed snapshot. */

@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
 /** Bugs that are injected between the components of a node, each with the check that must detect it. */
 enum PlantedBug {
     /** A record is reported to the driver as durable as soon as it is appended. */
-    ANSWER_BEFORE_DURABLE("durable before sent", 2, new ModelFault() {
+    ANSWER_BEFORE_DURABLE("durable before said", 2, new ModelFault() {
         @Override
         public boolean answersBeforeDurable() {
             return true;
@@ -37,7 +37,7 @@ enum PlantedBug {
     }),
     /** A restarted node forgets its promise, except for the ballots of its votes. */
     PROMISE_FORGOTTEN(
-            "promises never decrease",
+            "promises only rise",
             6,
             starts(disk -> new Durable(
                     disk.entries().stream().map(Entry::ballot).reduce(Ballot.ZERO, Ballot::max),
