@@ -32,7 +32,7 @@ class ConfigurationPageTest {
     /** The fields of settings that are stored under a different name or in several fields. */
     private static final Map<String, List<String>> FIELDS = Map.of(
             "member", List.of("membership"),
-            "join", List.of("joining"),
+            "join", List.of("joinConfig"),
             "forceOnLoop", List.of("forcesOnLoop"),
             "withQuorums", List.of("phase1", "phase2"),
             "withZones", List.of("zones"),

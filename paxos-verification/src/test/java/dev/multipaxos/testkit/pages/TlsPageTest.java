@@ -8,17 +8,13 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.Snapshot;
-import dev.multipaxos.StateMachine;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.testkit.MemoryStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.Tls;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,7 +87,7 @@ class TlsPageTest {
         }
         nodes.put(
                 id,
-                PaxosNode.builder(new Sum(), Codec.int64(), Codec.int64())
+                PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                         .member(id, Membership.of("1=" + addresses[0], "2=" + addresses[1], "3=" + addresses[2]))
                         .storage(disks.computeIfAbsent(id, none -> new MemoryStorage()))
                         .transport(transport)
@@ -201,32 +197,5 @@ class TlsPageTest {
         start(2, NettyTransport.tls(node(2)));
         start(3, NettyTransport.tls(node(3)));
         add();
-    }
-
-    /** Adds up. */
-    private static final class Sum implements StateMachine<Long, Long> {
-        private long value;
-
-        @Override
-        public Long apply(Context at, Long delta) {
-            value += delta;
-            return value;
-        }
-
-        @Override
-        public Long query(Long none) {
-            return value;
-        }
-
-        @Override
-        public Snapshot snapshot() {
-            long captured = value;
-            return out -> new DataOutputStream(out).writeLong(captured);
-        }
-
-        @Override
-        public void restore(InputStream in) throws IOException {
-            value = new DataInputStream(in).readLong();
-        }
     }
 }
