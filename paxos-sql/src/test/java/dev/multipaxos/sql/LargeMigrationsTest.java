@@ -25,7 +25,7 @@ class LargeMigrationsTest {
             // This costs 1,000 instructions per row and avoids a large, slow table.
             String sum = "v" + " + v".repeat(500);
             assertThatThrownBy(() -> member.transact(sql -> sql.queryLong("SELECT sum(" + sum + ") FROM t")))
-                    .hasMessageContaining("does more than a member can do");
+                    .hasMessageContaining("exceeds the work that a member may do");
             assertThat(member.migrate("2", "CREATE INDEX by_sum ON t(" + sum + ")")
                             .hasCommitted())
                     .isTrue();

@@ -30,7 +30,7 @@ class MistakesTest {
         try (SqlDatabase database = builder.start()) {
             assertThatThrownBy(builder::start)
                     .isInstanceOf(IllegalStateException.class)
-                    .hasMessageContaining("make a new one");
+                    .hasMessageContaining("create a new builder");
             assertThatThrownBy(() -> alone(directory).start()).isInstanceOf(PaxosException.class);
             assertThat(database.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)"))
                     .isTrue();

@@ -43,9 +43,9 @@ class RefusalsTest {
             delimiter = '|',
             quoteCharacter = '\0',
             value = {
-                "CREATE TABLE x(id INTEGER PRIMARY KEY) | give this to migrate",
-                "/* x */ drop table t | give this to migrate",
-                "COMMIT | this is a transaction already",
+                "CREATE TABLE x(id INTEGER PRIMARY KEY) | pass this statement to migrate",
+                "/* x */ drop table t | pass this statement to migrate",
+                "COMMIT | transaction control statements are not allowed",
                 "PRAGMA recursive_triggers=OFF | a transaction consists of",
                 "ATTACH 'x' AS y | a transaction consists of",
                 "VACUUM | a transaction consists of",
@@ -55,9 +55,9 @@ class RefusalsTest {
                 "UPDATE OR FAIL t SET id = 1 | use OR ABORT",
                 "UPDATE paxos_state SET slot = 1 | names that begin with paxos_",
                 "SELECT \"Paxos_Report\"(1, 2, 3) | names that begin with paxos_",
-                "UPDATE 'paxos_state' SET slot = 1 | SQLite's own",
-                "UPDATE sqlite_sequence SET seq = 7 | SQLite's own",
-                "INSERT INTO sqlite_sequence VALUES('t', 7) | SQLite's own",
+                "UPDATE 'paxos_state' SET slot = 1 | SQLite's internal tables",
+                "UPDATE sqlite_sequence SET seq = 7 | SQLite's internal tables",
+                "INSERT INTO sqlite_sequence VALUES('t', 7) | SQLite's internal tables",
                 "INSERT INTO nokey VALUES(NULL) | has NULL in its primary key",
             })
     void an_unsupported_statement_in_a_transaction_is_refused(String sql, String why) {
@@ -76,11 +76,11 @@ class RefusalsTest {
             delimiter = '|',
             quoteCharacter = '\0',
             value = {
-                "INSERT INTO t VALUES(5, 5) | written by transact",
-                "CREATE TRIGGER x AFTER INSERT ON t BEGIN DELETE FROM s; END | no triggers",
-                "CREATE TEMP TABLE x(id INTEGER PRIMARY KEY) | no temporary tables",
-                "CREATE TABLE IF NOT EXISTS \"temp\".x(id INTEGER PRIMARY KEY) | no temporary tables",
-                "CREATE VIRTUAL TABLE x USING fts5(a) | no virtual tables",
+                "INSERT INTO t VALUES(5, 5) | write rows with transact",
+                "CREATE TRIGGER x AFTER INSERT ON t BEGIN DELETE FROM s; END | triggers are not supported",
+                "CREATE TEMP TABLE x(id INTEGER PRIMARY KEY) | temporary tables are not supported",
+                "CREATE TABLE IF NOT EXISTS \"temp\".x(id INTEGER PRIMARY KEY) | temporary tables are not supported",
+                "CREATE VIRTUAL TABLE x USING fts5(a) | virtual tables are not supported",
                 "CREATE TABLE x(a, b) | has no primary key",
                 "CREATE TABLE x AS SELECT * FROM t | has no primary key",
                 "CREATE TABLE x(id INTEGER PRIMARY KEY, up INTEGER REFERENCES t(id) ON UPDATE CASCADE) | ON UPDATE CASCADE",
@@ -161,7 +161,7 @@ class RefusalsTest {
                                 sql -> sql.update(
                                         "INSERT INTO t(v) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT i % 100 FROM n")))
                 .isInstanceOf(SqlException.Failed.class)
-                .hasMessageContaining("does more than a member can do between two commands");
+                .hasMessageContaining("exceeds the work that a member may do between two commands");
         assertThat(member.dump()).isEqualTo(before);
         assertThat(member.transact(run -> run.update("UPDATE t SET v = 7 WHERE id = 1"))
                         .hasCommitted())
@@ -174,9 +174,9 @@ class RefusalsTest {
                 .isInstanceOf(SqlException.Failed.class)
                 .hasMessage("no such table: tt (UPDATE tt SET v = 7)");
         assertThatThrownBy(() -> member.transact(sql -> sql.update("UPDATE t SET v = ? WHERE id = ?", 7)))
-                .hasMessageContaining("2 places for arguments, and 1 were given");
+                .hasMessageContaining("2 parameters, but 1 arguments were given");
         assertThatThrownBy(() -> member.transact(sql -> sql.update("UPDATE t SET v = ?", java.time.Instant.EPOCH)))
-                .hasMessageContaining("java.time.Instant, which SQLite does not have");
+                .hasMessageContaining("java.time.Instant, which SQLite does not support");
         assertThatThrownBy(() -> member.transact(sql -> sql.query("UPDATE t SET v = 7")))
                 .hasMessageContaining("use update(…)");
         assertThatThrownBy(() -> member.transact(sql -> sql.update("SELECT 1"))).hasMessageContaining("use query(…)");

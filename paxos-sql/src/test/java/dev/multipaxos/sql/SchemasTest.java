@@ -43,10 +43,10 @@ class SchemasTest {
             delimiter = '|',
             quoteCharacter = '\0',
             value = {
-                "DROP TABLE 'paxos_entry' | are the library's",
-                "CREATE TABLE 'Paxos_x'(id INTEGER PRIMARY KEY) | are the library's",
-                "ALTER TABLE parent RENAME TO 'paxos_x' | are the library's",
-                "ALTER TABLE 'paxos_state' ADD COLUMN x | are the library's",
+                "DROP TABLE 'paxos_entry' | are reserved for the library",
+                "CREATE TABLE 'Paxos_x'(id INTEGER PRIMARY KEY) | are reserved for the library",
+                "ALTER TABLE parent RENAME TO 'paxos_x' | are reserved for the library",
+                "ALTER TABLE 'paxos_state' ADD COLUMN x | are reserved for the library",
                 "CREATE TABLE x(id INTEGER PRIMARY KEY, v CHECK(v < abs(\"random\"()))) | a CHECK with random",
                 "CREATE TABLE x(id INTEGER PRIMARY KEY, v CHECK(v < current_date)) | a CHECK with current_date",
                 "CREATE TABLE x(up DEFAULT (abs(random()) % 2) REFERENCES parent ON DELETE SET DEFAULT, id INTEGER PRIMARY KEY) | up is computed",
@@ -60,8 +60,8 @@ class SchemasTest {
                 "ALTER TABLE parent ADD CONSTRAINT c CHECK(random() <> 0); ALTER TABLE parent DROP CONSTRAINT c | a CHECK with random",
                 "CREATE TABLE x(id INTEGER PRIMARY KEY, v CHECK(v > date('now'))) | a CHECK with 'now'",
                 "CREATE TABLE x AS SELECT random(); DROP TABLE x | has no primary key",
-                "CREATE UNIQUE INDEX x ON 'paxos_entry'(value) | are the library's",
-                "CREATE TABLE x(id INTEGER PRIMARY KEY, v REFERENCES 'paxos_state'(slot)) | are the library's",
+                "CREATE UNIQUE INDEX x ON 'paxos_entry'(value) | are reserved for the library",
+                "CREATE TABLE x(id INTEGER PRIMARY KEY, v REFERENCES 'paxos_state'(slot)) | are reserved for the library",
             })
     void a_migration_to_an_unsafe_schema_is_refused(String sql, String why) throws IOException {
         assertThatThrownBy(() -> one.migrate("2", sql))

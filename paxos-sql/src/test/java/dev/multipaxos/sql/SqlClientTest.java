@@ -66,7 +66,7 @@ class SqlClientTest {
     void a_failed_batch_reports_the_cause_and_has_no_effect() {
         assertThatThrownBy(() -> client.execute(transfer(1, 2, 101)))
                 .isInstanceOf(SqlException.UnexpectedRows.class)
-                .hasMessageContaining("statement 1 changed 0 rows, and had to change 1");
+                .hasMessageContaining("statement 1 changed 0 rows, but was expected to change 1");
         assertThatThrownBy(() -> client.execute(transfer(1, 3, 10))).isInstanceOf(SqlException.UnexpectedRows.class);
         assertThatThrownBy(() -> client.execute(new SqlBatch().update("INSERT INTO account VALUES(1, 1, '')")))
                 .isInstanceOf(SqlException.Constraint.class)
@@ -75,7 +75,7 @@ class SqlClientTest {
                 .isInstanceOf(SqlException.Refused.class);
         assertThatThrownBy(() -> client.query(Consistency.LOCAL, "DELETE FROM account RETURNING id"))
                 .isInstanceOf(SqlException.Refused.class)
-                .hasMessageContaining("only reading is possible");
+                .hasMessageContaining("only reads are allowed");
         assertThatThrownBy(() -> client.query(Consistency.LOCAL, "SELECT * FROM acount"))
                 .isInstanceOf(SqlException.Failed.class)
                 .hasMessageContaining("no such table: acount");

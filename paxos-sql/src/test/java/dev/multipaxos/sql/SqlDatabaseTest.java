@@ -155,7 +155,7 @@ class SqlDatabaseTest {
                 .isFalse();
         assertThatThrownBy(() -> trio.member(1).migrate("001-accounts", "CREATE TABLE account(id INTEGER PRIMARY KEY)"))
                 .isInstanceOf(SqlException.Refused.class)
-                .hasMessageContaining("was carried out with other statements");
+                .hasMessageContaining("was already applied with different statements");
         assertThat(trio.member(1)
                         .query(Consistency.LINEARIZABLE, "SELECT count(*) AS n FROM rich")
                         .get(0)

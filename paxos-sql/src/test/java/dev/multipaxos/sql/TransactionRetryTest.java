@@ -68,7 +68,7 @@ class TransactionRetryTest {
         assertThatThrownBy(() -> run(0, sql -> sql.update("INSERT INTO t VALUES(1, 1, 2), (2, 1, NULL)"), sql -> 0L))
                 .isInstanceOf(SqlException.Constraint.class)
                 .hasMessageContaining("FOREIGN KEY constraint failed")
-                .hasMessageContaining("insert the referred ones first");
+                .hasMessageContaining("insert the referenced rows first");
         assertThat(transactionRetry.conflicts()).isEqualTo(1);
     }
 }

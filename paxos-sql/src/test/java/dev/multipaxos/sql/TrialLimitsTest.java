@@ -101,7 +101,7 @@ class TrialLimitsTest {
         AtomicLong nanos = new AtomicLong();
         SpeculativeTransaction trial = begin(() -> nanos.addAndGet(TimeUnit.SECONDS.toNanos(1)), () -> Long.MAX_VALUE);
         assertThatThrownBy(() -> trial.queryLong(NUMBERS + "SELECT count(*) FROM n"))
-                .hasMessageContaining("does more than a member can do");
+                .hasMessageContaining("exceeds the work that a member may do");
     }
 
     @Test

@@ -39,7 +39,7 @@ class WorkLimitTest {
                 "UPDATE t SET v = 2 RETURNING id")) {
             assertThatThrownBy(() -> member.transact(run -> run.query(sql)))
                     .isInstanceOf(SqlException.Failed.class)
-                    .hasMessageContaining("does more than a member can do between two commands");
+                    .hasMessageContaining("exceeds the work that a member may do between two commands");
         }
         assertThat(member.transact(run -> run.update("UPDATE t SET v = 5 WHERE id < 3"))
                         .hasCommitted())

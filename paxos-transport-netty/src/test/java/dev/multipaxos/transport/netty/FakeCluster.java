@@ -47,9 +47,9 @@ public final class FakeCluster implements AutoCloseable {
     /** How a member responds to requests. */
     enum ResponseMode {
         ANSWERS,
-        EXECUTES_IN_SILENCE,
+        EXECUTES_WITHOUT_RESPONSE,
         IGNORES,
-        SAYS_UNKNOWN,
+        REPORTS_UNKNOWN,
         IS_OVERLOADED,
         HAS_STOPPED,
         IS_FULL,
@@ -249,7 +249,7 @@ public final class FakeCluster implements AutoCloseable {
                             connection,
                             new ClientMessage.QueryResult(
                                     query.id(), Status.QUERY_FAILED, Bytes.utf8("no such question")));
-                } else if (responseMode != ResponseMode.EXECUTES_IN_SILENCE) {
+                } else if (responseMode != ResponseMode.EXECUTES_WITHOUT_RESPONSE) {
                     Bytes answer = Bytes.utf8(query.query().toUtf8() + "=" + executed.size() + "@" + id);
                     send(connection, new ClientMessage.QueryResult(query.id(), Status.OK, answer));
                 }
@@ -297,8 +297,8 @@ public final class FakeCluster implements AutoCloseable {
         private void answer(long connection, List<Result> results) {
             switch (responseMode) {
                 case ANSWERS, IS_OVERLOADED -> send(connection, new ClientMessage.Results(results));
-                case EXECUTES_IN_SILENCE, IGNORES, IS_FULL -> {}
-                case SAYS_UNKNOWN -> send(connection, with(results, Status.UNKNOWN));
+                case EXECUTES_WITHOUT_RESPONSE, IGNORES, IS_FULL -> {}
+                case REPORTS_UNKNOWN -> send(connection, with(results, Status.UNKNOWN));
                 case HAS_STOPPED -> send(connection, with(results, Status.STOPPED));
                 case ANSWERS_LATE_TWICE_AND_SHUFFLED -> {
                     late.addAll(results);

@@ -144,7 +144,7 @@ public final class FakeNode implements Receiver, AutoCloseable {
     @Override
     public Verdict onHello(int dialled, String remote, Bytes hello) {
         int node = Integer.parseInt(hello.toUtf8());
-        event(dialled == 0 ? "greeted" : "answered", node, hello);
+        event(dialled == 0 ? "inboundHello" : "outboundHello", node, hello);
         if (!admits.test(node)) {
             return Verdict.refused(refusal);
         }

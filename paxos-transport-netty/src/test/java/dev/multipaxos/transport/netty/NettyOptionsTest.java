@@ -114,6 +114,6 @@ class NettyOptionsTest {
 
     @Test
     void port_0_is_not_a_valid_remote_address() {
-        assertThatThrownBy(() -> HostPort.parseRemote("localhost:0")).hasMessageContaining("cannot be dialled");
+        assertThatThrownBy(() -> HostPort.parseRemote("localhost:0")).hasMessageContaining("not valid for connecting");
     }
 }

@@ -114,20 +114,20 @@ class NettyTransportTest extends LeakChecked {
         try (FakeNode one = FakeNode.started(1, options, FRAME_MAX);
                 FakeNode two = FakeNode.started(2, options, FRAME_MAX)) {
             one.connectTo(two);
-            assertThat(two.count("greeted", 1)).isEqualTo(1);
+            assertThat(two.count("inboundHello", 1)).isEqualTo(1);
             for (int time = 1; time <= 3; time++) {
                 Bytes text = Bytes.utf8("bulk " + time);
                 two.await("bulk", () -> {
                     one.transport.sendBulk(2, text, Bytes.EMPTY);
                     return two.texts("bulk", 1).contains(text.toUtf8());
                 });
-                assertThat(two.count("greeted", 1)).isGreaterThan(time);
-                long greeted = two.count("greeted", 1);
+                assertThat(two.count("inboundHello", 1)).isGreaterThan(time);
+                long greeted = two.count("inboundHello", 1);
                 do {
                     idle(100);
                     // Sending on a closed connection reopens it.
                 } while (one.transport.sendBulk(2, Bytes.utf8("is it closed?"), Bytes.EMPTY));
-                two.await("another handshake", () -> two.count("greeted", 1) > greeted);
+                two.await("another handshake", () -> two.count("inboundHello", 1) > greeted);
             }
             assertThat(one.count("connected", 2)).isEqualTo(1);
             assertThat(one.count("disconnected", 2)).isZero();
@@ -228,7 +228,7 @@ class NettyTransportTest extends LeakChecked {
             one.await("another handshake", () -> {
                 one.transport.send(2, Bytes.EMPTY, Bytes.wrap(new byte[100_000]));
                 one.transport.flush();
-                return two.count("greeted", 1) == 2;
+                return two.count("inboundHello", 1) == 2;
             });
             assertThat(one.send(2, "short")).isTrue();
             two.await("the short frame", () -> two.texts("peer", 1).contains("short"));
@@ -383,7 +383,8 @@ class NettyTransportTest extends LeakChecked {
             }
             one.await("the disconnect", () -> one.happened("disconnected", 5));
             assertThat(receivesConnection(port)).isFalse();
-            assertThat(one.log("dialling")).isFalse();
+            assertThat(one.log("cannot be reached, retrying")).isFalse();
+            assertThat(one.log("reconnecting")).isFalse();
         }
     }
 
@@ -455,7 +456,7 @@ class NettyTransportTest extends LeakChecked {
             };
             one.connectTo(two);
             one.send(2, "close yourself");
-            one.await("the logged error", () -> one.log("could not be handled"));
+            one.await("the logged error", () -> one.log("failed to handle data from"));
             one.await("the disconnect", () -> one.happened("disconnected", 2));
         }
     }
@@ -476,7 +477,7 @@ class NettyTransportTest extends LeakChecked {
             };
             one.connectTo(two);
             one.send(2, "close yourself");
-            one.await("the logged error", () -> one.log("could not be handled"));
+            one.await("the logged error", () -> one.log("failed to handle data from"));
             closing.join();
         }
     }

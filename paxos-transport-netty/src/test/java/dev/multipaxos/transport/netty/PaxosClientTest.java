@@ -190,13 +190,13 @@ class PaxosClientTest extends LeakChecked {
     void a_command_is_retried_after_a_lost_response_and_executed_once() throws Exception {
         try (PaxosClient<String, String> client = builder(1, 2, 3).start()) {
             client.propose("a").get();
-            cluster.member(1).responseMode = ResponseMode.EXECUTES_IN_SILENCE;
+            cluster.member(1).responseMode = ResponseMode.EXECUTES_WITHOUT_RESPONSE;
             CompletableFuture<String> call = client.propose("b");
             await("the command to be executed", () -> cluster.executed.size() == 2);
             cluster.member(1).responseMode = ResponseMode.ANSWERS;
             assertThat(call.get()).isEqualTo("b#2");
 
-            cluster.member(1).responseMode = ResponseMode.EXECUTES_IN_SILENCE;
+            cluster.member(1).responseMode = ResponseMode.EXECUTES_WITHOUT_RESPONSE;
             CompletableFuture<String> other = client.propose("c");
             await("the command to be executed", () -> cluster.executed.size() == 3);
             cluster.lead(2);
@@ -209,7 +209,7 @@ class PaxosClientTest extends LeakChecked {
     void pending_commands_complete_after_the_member_restarts() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
-            cluster.member(1).responseMode = ResponseMode.EXECUTES_IN_SILENCE;
+            cluster.member(1).responseMode = ResponseMode.EXECUTES_WITHOUT_RESPONSE;
             List<CompletableFuture<String>> calls = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 calls.add(client.propose("b" + i));
@@ -245,7 +245,7 @@ class PaxosClientTest extends LeakChecked {
     void a_command_with_an_unknown_outcome_is_retried() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
-            cluster.member(1).responseMode = ResponseMode.SAYS_UNKNOWN;
+            cluster.member(1).responseMode = ResponseMode.REPORTS_UNKNOWN;
             CompletableFuture<String> call = client.propose("b");
             long before = cluster.frames;
             await("another attempt", () -> cluster.frames >= before + 2);
@@ -277,7 +277,7 @@ class PaxosClientTest extends LeakChecked {
             assertThat(((PaxosException) first).mayHaveBeenApplied()).isFalse();
             assertThat(client.propose("c").get()).isEqualTo("c#2");
 
-            cluster.member(1).responseMode = ResponseMode.EXECUTES_IN_SILENCE;
+            cluster.member(1).responseMode = ResponseMode.EXECUTES_WITHOUT_RESPONSE;
             CompletableFuture<String> lost = client.propose("d");
             await("the command to be executed", () -> cluster.executed.size() == 3);
             cluster.expireSessions();
@@ -335,7 +335,7 @@ class PaxosClientTest extends LeakChecked {
                     .isInstanceOfSatisfying(
                             PaxosException.DiskFull.class,
                             e -> assertThat(e.mayHaveBeenApplied()).isFalse())
-                    .hasMessageContaining(" is full: the command was not taken")
+                    .hasMessageContaining(" is full: no member accepted the command")
                     .hasMessageContaining("Free space");
             cluster.member(3).responseMode = ResponseMode.ANSWERS;
             cluster.lead(3);
@@ -364,7 +364,7 @@ class PaxosClientTest extends LeakChecked {
             }
             alone.member(1).responseMode = ResponseMode.ANSWERS;
             client.propose("a").get(60, TimeUnit.SECONDS);
-            alone.member(1).responseMode = ResponseMode.EXECUTES_IN_SILENCE;
+            alone.member(1).responseMode = ResponseMode.EXECUTES_WITHOUT_RESPONSE;
             CompletableFuture<String> unanswered = client.propose("b");
             alone.await("the command to be executed", () -> alone.executed.size() == 2);
             alone.member(1).responseMode = ResponseMode.IS_FULL;
@@ -410,7 +410,7 @@ class PaxosClientTest extends LeakChecked {
             Throwable fourth = failure(client.propose("d"));
             assertThat(fourth)
                     .isInstanceOf(PaxosException.Overloaded.class)
-                    .hasMessageContaining("3 of 3 calls and 3 of 1000 bytes are open");
+                    .hasMessageContaining("3 of 3 calls and 3 of 1000 bytes are pending");
             cluster.member(1).responseMode = ResponseMode.ANSWERS;
             for (CompletableFuture<String> call : open) {
                 call.get();
@@ -461,7 +461,7 @@ class PaxosClientTest extends LeakChecked {
             assertThat(failure(client.propose("a", Duration.ofMillis(200))))
                     .isInstanceOf(PaxosException.Unavailable.class)
                     .hasMessageContaining("the command was not executed and will not be")
-                    .hasMessageContaining("Last trouble: " + cluster.address(1))
+                    .hasMessageContaining("Last error: " + cluster.address(1))
                     .hasMessageContaining("Connection refused");
         }
     }
@@ -484,15 +484,17 @@ class PaxosClientTest extends LeakChecked {
         try (PaxosClient<String, String> client = builder(1, 2, 3).start()) {
             cluster.lead(3);
             assertThat(client.propose("a").get()).isEqualTo("a#1");
-            assertThat(loggedTimes(Level.WARN, "it refuses: no clients today")).isEqualTo(1);
-            assertThat(loggedTimes(Level.WARN, "no service from " + cluster.address(2) + ": it serves group 9"))
+            assertThat(loggedTimes(Level.WARN, "it refused the connection: no clients today"))
+                    .isEqualTo(1);
+            assertThat(loggedTimes(Level.WARN, "cannot use server " + cluster.address(2) + ": it serves group 9"))
                     .isEqualTo(1);
             cluster.member(4).cluster = 78;
             cluster.announce(4);
             await("the attempt", () -> cluster.member(4).handshakes > 0);
             cluster.lead(3);
             assertThat(client.propose("b").get()).isEqualTo("b#2");
-            assertThat(loggedTimes(Level.WARN, "it belongs to another cluster")).isPositive();
+            assertThat(loggedTimes(Level.WARN, "it belongs to a different cluster"))
+                    .isPositive();
         }
     }
 

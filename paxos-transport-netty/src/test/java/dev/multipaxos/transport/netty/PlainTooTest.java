@@ -122,7 +122,7 @@ class PlainTooTest extends LeakChecked {
             one.transport.connect(2, two.address());
             one.await(
                     "refusals",
-                    () -> loggedTimes(Level.DEBUG, "this side refuses TLS with it: the certificate of") > 3);
+                    () -> loggedTimes(Level.DEBUG, "this side rejected the TLS handshake: the certificate of") > 3);
             assertThat(one.happened("connected", 2)).isFalse();
         } finally {
             log.setLevel(null);

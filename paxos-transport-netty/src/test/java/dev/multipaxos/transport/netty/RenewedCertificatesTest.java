@@ -91,7 +91,7 @@ class RenewedCertificatesTest extends LeakChecked {
             join(load);
             two.await("all frames", () -> two.frames == sent[0]);
             assertThat(one.happened("disconnected", 2)).isFalse();
-            assertThat(two.count("greeted", 1)).isEqualTo(1);
+            assertThat(two.count("inboundHello", 1)).isEqualTo(1);
         }
     }
 
@@ -126,9 +126,9 @@ class RenewedCertificatesTest extends LeakChecked {
             awaitWarning(one, "the key does not belong to the certificate");
             // The files are replaced one at a time, so the renewed key is written only when the renewal may succeed.
             new Authority("another authority").sign(ONE).files(files, authority);
-            awaitWarning(one, "others would refuse it, as the certificate of CN=of " + ONE);
+            awaitWarning(one, "peers would reject the certificate, because the certificate of CN=of " + ONE);
             authority.sign("multipaxos://stock/node/1").files(files, authority);
-            awaitWarning(one, "it is for cluster stock, and this side belongs to orders");
+            awaitWarning(one, "the certificate is for cluster stock, but this process belongs to orders");
             assertThat(presentedSerial(one)).isEqualTo(former.certificate().getSerialNumber());
 
             renewed.files(files, authority);
@@ -146,7 +146,7 @@ class RenewedCertificatesTest extends LeakChecked {
             certificates.begin(() -> 1);
             BigInteger former = certificates.own().getSerialNumber();
             authority.sign(TWO).files(files, authority);
-            awaitWarning(two, "is not that of node 1 of cluster orders");
+            awaitWarning(two, "does not identify node 1 of cluster orders");
             assertThat(certificates.own().getSerialNumber()).isEqualTo(former);
         }
     }
@@ -190,7 +190,7 @@ class RenewedCertificatesTest extends LeakChecked {
     void the_status_reports_a_start_with_a_certificate_whose_intermediate_is_missing() throws IOException {
         try (FakeNode one = started(1, authority.intermediate("intermediate").sign(ONE))) {
             assertThat(one.transport.certificateStatus().problem())
-                    .contains("cert.pem", "signed by CN=intermediate", "none of the authorities");
+                    .contains("cert.pem", "issued by CN=intermediate", "not signed by any trusted CA");
             authority.sign(ONE).files(directory.resolve("node-1"), authority);
             one.await(
                     "no problem",
@@ -227,7 +227,7 @@ class RenewedCertificatesTest extends LeakChecked {
             Tls late = authority.sign("multipaxos://orders/node/3").files(directory.resolve("node-3"), authority, next);
             try (FakeNode stranger = FakeNode.started(3, NettyTransport.tls(late))) {
                 stranger.transport.connect(2, two.address());
-                awaitWarning(two, "signed by CN=our authority, is not believed");
+                awaitWarning(two, "issued by CN=our authority, is not trusted");
             }
         }
     }
@@ -247,9 +247,9 @@ class RenewedCertificatesTest extends LeakChecked {
         try (FakeNode two = started(2, authority.sign(soon, TWO))) {
             awaitWarning(
                     two,
-                    "the certificate of CN=of " + TWO + " ends on "
+                    "the certificate of CN=of " + TWO + " expires on "
                             + soon.toString().substring(0, 19));
-            assertThat(loggedTimes(Level.WARN, "ends on")).isEqualTo(1);
+            assertThat(loggedTimes(Level.WARN, "expires on")).isEqualTo(1);
         }
     }
 
@@ -257,7 +257,7 @@ class RenewedCertificatesTest extends LeakChecked {
     void a_node_with_an_expired_certificate_logs_a_warning_and_connects_after_renewal() throws IOException {
         try (FakeNode one = started(1, authority.sign(Instant.now().minusSeconds(60), ONE));
                 FakeNode two = started(2, authority.sign(TWO))) {
-            awaitWarning(one, "others will refuse this side: the certificate of CN=of " + ONE);
+            awaitWarning(one, "peers will reject this certificate: the certificate of CN=of " + ONE);
             one.transport.connect(2, two.address());
             awaitWarning(one, "this side's certificate has expired");
             authority.sign(ONE).files(directory.resolve("node-1"), authority);
@@ -287,7 +287,7 @@ class RenewedCertificatesTest extends LeakChecked {
                     assertThat(one.send(2, "heartbeat")).isTrue();
                     two.await("a heartbeat", () -> two.frames == frames);
                 }
-                assertThat(two.happened("greeted", 3)).isFalse();
+                assertThat(two.happened("inboundHello", 3)).isFalse();
             } finally {
                 busy.countDown();
             }

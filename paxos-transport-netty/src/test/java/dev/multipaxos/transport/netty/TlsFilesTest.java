@@ -82,7 +82,7 @@ class TlsFilesTest {
         assertThat(read(ofClients.sign(client).files(directory, authority)).flaw())
                 .isNull();
         Signed over = ofClients.sign(Instant.now().minusSeconds(60), client);
-        assertThat(read(over.files(directory, authority)).flaw()).contains("is not believed");
+        assertThat(read(over.files(directory, authority)).flaw()).contains("is not trusted");
     }
 
     /** {@return the key inside a PKCS #8 structure, which is the format that older programs write} */
@@ -219,7 +219,7 @@ class TlsFilesTest {
     void the_error_for_a_file_of_the_wrong_kind_describes_its_content() throws GeneralSecurityException, IOException {
         Tls tls = signed.files(directory, authority);
         Path file = directory.resolve("cert.pem");
-        fails(Tls.keyStore(file, "secret"), "cert.pem is no key store but a PEM file");
+        fails(Tls.keyStore(file, "secret"), "cert.pem is a PEM file, not a key store");
         Files.write(file, Base64.getEncoder().encode(Files.readAllBytes(file)));
         fails(tls, "cert.pem has no certificate", "base64 -d");
         write("cert.pem", Authority.pem("CERTIFICATE REQUEST", new byte[100]));
@@ -244,14 +244,14 @@ class TlsFilesTest {
         write("cert.pem", certificate.substring(0, 200));
         fails(tls, "cert.pem", "ends in the middle of a block");
         write("cert.pem", certificate.replace("MI", "**"));
-        fails(tls, "cert.pem", "has a damaged block");
+        fails(tls, "cert.pem", "has a corrupt block");
         write("cert.pem", "");
         fails(tls, "cert.pem", "has no certificate", "BEGIN CERTIFICATE");
         write("cert.pem", certificate);
         write("key.pem", certificate);
         fails(tls, "key.pem", "has no key", "BEGIN PRIVATE KEY");
         Files.delete(directory.resolve("key.pem"));
-        fails(tls, "key.pem", "cannot be read");
+        fails(tls, "key.pem", "cannot read the TLS file");
     }
 
     @Test
@@ -284,11 +284,11 @@ class TlsFilesTest {
 
     @Test
     void a_certificate_must_name_a_node_or_client_of_exactly_one_cluster() throws IOException {
-        fails(authority.sign().files(directory, authority), "cert.pem names no node and no client", "there are none");
+        fails(authority.sign().files(directory, authority), "cert.pem names no node and no client", "found: none");
         fails(
                 authority.sign("multipaxos://orders/node/one", "https://db1").files(directory, authority),
                 "names no node and no client",
-                "there are multipaxos://orders/node/one, https://db1");
+                "found: multipaxos://orders/node/one, https://db1");
         fails(
                 authority.sign(NODE, "multipaxos://stock/node/1").files(directory, authority),
                 "names several clusters, [orders, stock]");
@@ -325,9 +325,9 @@ class TlsFilesTest {
     @Test
     void the_error_for_an_unusable_key_store_names_the_cause() throws GeneralSecurityException, IOException {
         fails(keyStore("PKCS12", "other", "other", true), "the password of the key store", "node.store is wrong");
-        fails(keyStore("JKS", "secret", "other", true), "the key in", "has another password than the key store");
+        fails(keyStore("JKS", "secret", "other", true), "the key in", "has a different password than the key store");
         fails(keyStore("PKCS12", "secret", "secret", false), "has the keys [node] and 0 trusted certificates");
         write("node.store", "not a key store");
-        fails(Tls.keyStore(directory.resolve("node.store"), "secret"), "node.store is no key store, or is damaged");
+        fails(Tls.keyStore(directory.resolve("node.store"), "secret"), "node.store is not a key store, or is corrupt");
     }
 }

@@ -74,7 +74,7 @@ class TlsTest extends LeakChecked {
         awaitLogged(one, ones);
         awaitLogged(two, twos);
         assertThat(one.happened("connected", 2)).isFalse();
-        assertThat(two.happened("greeted", 1)).isFalse();
+        assertThat(two.happened("inboundHello", 1)).isFalse();
     }
 
     private static void awaitLogged(FakeNode node, String text) {
@@ -134,9 +134,9 @@ class TlsTest extends LeakChecked {
         Tls tls = files(new Authority("issuer " + forged).signAs("subject " + forged, "multipaxos://orders/node/1"));
         try (FakeNode one = started(1, tls);
                 FakeNode two = started(2, node(2))) {
-            refuses(one, two, "It must know the authority", "was not admitted: this side refuses TLS");
+            refuses(one, two, "It must trust the CA", "was not admitted: this side rejected the TLS handshake");
             two.transport.connect(1, one.address());
-            awaitLogged(two, "connection to node 1: " + one.address() + ": this side refuses TLS");
+            awaitLogged(two, "connection to node 1: " + one.address() + ": this side rejected the TLS handshake");
         }
         assertThat(logged(Level.WARN, "subject x??ERROR ?[31m???")).isTrue();
         assertThat(LOG)
@@ -151,8 +151,8 @@ class TlsTest extends LeakChecked {
             refuses(
                     one,
                     two,
-                    "it refuses TLS with this side: this side's certificate has expired, ",
-                    "signed by CN=our authority, is not believed: it has expired (");
+                    "it rejected the TLS handshake: this side's certificate has expired, ",
+                    "issued by CN=our authority, is not trusted: it has expired (");
         }
     }
 
@@ -164,18 +164,18 @@ class TlsTest extends LeakChecked {
             refuses(
                     one,
                     two,
-                    "it does not believe this side's certificate (certificate_unknown). It must know the authority CN=another",
-                    "signed by CN=another authority, is not believed: none of the authorities that are known here");
+                    "it does not trust this side's certificate (certificate_unknown). It must trust the CA CN=another",
+                    "issued by CN=another authority, is not trusted: it was not signed by any trusted CA");
         }
     }
 
     @Test
     void a_node_cannot_claim_the_id_of_another_node() throws IOException {
-        String why = "a certificate for multipaxos://orders/node/3 is not that of node 1 of cluster orders";
+        String why = "a certificate for multipaxos://orders/node/3 does not identify node 1 of cluster orders";
         try (FakeNode one = started(1, node(3));
                 FakeNode two = started(2, node(2))) {
             one.transport.connect(2, two.address());
-            awaitLogged(one, "no connection to node 2 at " + two.address() + ": it refuses: " + why);
+            awaitLogged(one, "no connection to node 2 at " + two.address() + ": it refused the connection: " + why);
             awaitLogged(two, "was refused: " + why);
             assertThat(one.happened("connected", 2)).isFalse();
         }
@@ -183,14 +183,14 @@ class TlsTest extends LeakChecked {
 
     @Test
     void no_handshake_is_sent_to_a_server_with_the_certificate_of_another_node() throws IOException {
-        String why = "a certificate for multipaxos://orders/node/3 is not that of node 2 of cluster orders";
+        String why = "a certificate for multipaxos://orders/node/3 does not identify node 2 of cluster orders";
         try (FakeNode one = started(1, node(1));
                 FakeNode two = started(2, node(3))) {
             refuses(
                     one,
                     two,
                     "no connection to node 2 at " + two.address() + ": " + why,
-                    "closes its connection: " + why);
+                    "closed its connection: " + why);
         }
     }
 
@@ -200,26 +200,26 @@ class TlsTest extends LeakChecked {
      */
     @Test
     void a_node_with_the_certificate_of_another_node_is_refused_before_its_handshake_is_processed() throws IOException {
-        String why = "a certificate for multipaxos://orders/node/3 is not that of node 1 of cluster orders";
+        String why = "a certificate for multipaxos://orders/node/3 does not identify node 1 of cluster orders";
         FakeNode one = new FakeNode(1, NettyTransport.tls(node(3), OPTIONS));
         one.hello = HelloCodec.encode(new Hello.Member(1, 7, 1, 1, 2, 5, 1, 0, Bytes.EMPTY, 9));
         try (one;
                 FakeNode two = started(2, node(2))) {
             one.transport.start("127.0.0.1:0", 1 << 20, one);
-            awaitLogged(one, "others will refuse this side: " + why);
+            awaitLogged(one, "peers will reject this certificate: " + why);
             one.transport.connect(2, two.address());
-            awaitLogged(one, "no connection to node 2 at " + two.address() + ": it refuses: " + why);
+            awaitLogged(one, "no connection to node 2 at " + two.address() + ": it refused the connection: " + why);
             assertThat(two.events).isEmpty();
         }
     }
 
     @Test
     void a_client_certificate_cannot_be_used_by_a_node() throws IOException {
-        String why = "a certificate for multipaxos://orders/client/billing is not that of node 1";
+        String why = "a certificate for multipaxos://orders/client/billing does not identify node 1";
         try (FakeNode one = started(1, files(authority.sign("multipaxos://orders/client/billing")));
                 FakeNode two = started(2, node(2))) {
             one.transport.connect(2, two.address());
-            awaitLogged(one, "it refuses: " + why);
+            awaitLogged(one, "it refused the connection: " + why);
             awaitLogged(two, "was refused: " + why);
             assertThat(one.happened("connected", 2)).isFalse();
         }
@@ -253,20 +253,20 @@ class TlsTest extends LeakChecked {
 
     @Test
     void a_node_of_another_cluster_with_the_same_authority_is_refused() throws IOException {
-        String why = "a certificate for multipaxos://orders/node/2 is not that of node 2 of cluster stock";
+        String why = "a certificate for multipaxos://orders/node/2 does not identify node 2 of cluster stock";
         try (FakeNode one = started(1, files(authority.sign("multipaxos://stock/node/1")));
                 FakeNode two = started(2, node(2))) {
             refuses(
                     one,
                     two,
                     "no connection to node 2 at " + two.address() + ": " + why,
-                    "closes its connection: " + why);
+                    "closed its connection: " + why);
         }
     }
 
     @Test
     void a_client_certificate_of_another_cluster_is_refused() throws IOException {
-        String why = "a certificate for multipaxos://stock/client/billing names nobody of cluster orders";
+        String why = "a certificate for multipaxos://stock/client/billing names no node or client of cluster orders";
         try (FakeNode two = started(2, node(2));
                 SSLSocket socket = connectWithTls(two, authority.sign("multipaxos://stock/client/billing"))) {
             RawSocket raw = new RawSocket(socket);
@@ -303,7 +303,7 @@ class TlsTest extends LeakChecked {
             RawSocket raw = new RawSocket(socket);
             raw.send(RawSocket.frame(Frame.HELLO, "1"));
             assertThatThrownBy(raw::isClosed).isInstanceOf(SSLException.class).hasMessageContaining("certificate");
-            awaitLogged(two, "was not admitted: this side refuses TLS with it: it shows no certificate");
+            awaitLogged(two, "was not admitted: this side rejected the TLS handshake: it presented no certificate");
             assertThat(two.events).isEmpty();
         }
     }
@@ -326,8 +326,8 @@ class TlsTest extends LeakChecked {
             refuses(
                     one,
                     two,
-                    "it refuses: this port speaks TLS, and the connection comes without",
-                    "was refused: this port speaks TLS, and the connection comes without");
+                    "it refused the connection: this port requires TLS, but the connection is plaintext",
+                    "was refused: this port requires TLS, but the connection is plaintext");
         }
     }
 
@@ -335,13 +335,17 @@ class TlsTest extends LeakChecked {
     void both_sides_log_the_mismatch_when_a_tls_node_connects_to_a_plaintext_node() throws IOException {
         try (FakeNode one = started(1, node(1));
                 FakeNode two = FakeNode.started(2, OPTIONS, 4 << 20)) {
-            refuses(one, two, "it speaks no TLS, and this side does", "began with TLS, but this port has none");
+            refuses(
+                    one,
+                    two,
+                    "it does not use TLS, but this side does",
+                    "started a TLS handshake, but this port does not use TLS");
         }
     }
 
     @Test
     void allowing_plaintext_on_a_non_loopback_address_logs_one_warning() throws IOException {
-        String warning = "need no TLS: whoever reaches this port can read and change everything";
+        String warning = "do not require TLS: anyone who can reach this port can read and change all data";
         listen("127.0.0.1:0", NettyTransport.tcp(OPTIONS));
         listen("0.0.0.0:0", NettyTransport.tls(node(1), OPTIONS));
         assertThat(logged(Level.WARN, warning)).isFalse();
@@ -366,8 +370,11 @@ class TlsTest extends LeakChecked {
                 PaxosClient<?, ?> two = client.servers(plain.address())
                         .tls(files(authority.sign("multipaxos://orders/client/billing")))
                         .start()) {
-            awaitLogged(secure, "no service from " + secure.address() + ": it refuses: this port speaks TLS");
-            awaitLogged(plain, "no service from " + plain.address() + ": " + plain.address() + ": it speaks no TLS");
+            awaitLogged(
+                    secure,
+                    "cannot use server " + secure.address() + ": it refused the connection: this port requires TLS");
+            awaitLogged(
+                    plain, "cannot use server " + plain.address() + ": " + plain.address() + ": it does not use TLS");
             assertThat(one).isNotSameAs(two);
         }
     }

@@ -75,12 +75,12 @@ class ClientChangeTest extends LeakChecked {
     @Test
     void a_change_is_sent_to_the_leader_and_its_progress_is_tracked_until_it_completes() throws Exception {
         cluster.lead(2);
-        cluster.changeHandler = changeRequest -> waiting(changeRequest, 4, 0, "node 4 does not answer");
+        cluster.changeHandler = changeRequest -> waiting(changeRequest, 4, 0, "node 4 does not respond");
         try (PaxosClient<String, String> client = client(1)) {
             MembershipChange change = client.members().replace(3, 4);
             cluster.await("the reason for the delay", () -> change.progress().node() == 4);
             assertThat(change.progress())
-                    .isEqualTo(new MembershipChange.Progress(Stage.WAITING, 4, 0, "node 4 does not answer"));
+                    .isEqualTo(new MembershipChange.Progress(Stage.WAITING, 4, 0, "node 4 does not respond"));
             cluster.changeHandler = changeRequest -> waiting(changeRequest, 4, 300, "it lags");
             await(change, Stage.CATCHING_UP);
             assertThat(change.progress().slots()).isEqualTo(300);
@@ -117,8 +117,8 @@ class ClientChangeTest extends LeakChecked {
     void a_failed_change_reports_an_unknown_outcome_only_if_it_may_be_in_the_log() throws Exception {
         cluster.changeHandler = changeRequest -> changeRequest.added().contains(4)
                 ? changeRequest.withdrawn()
-                        ? new ChangeStatus(changeRequest.change(), 0, 0, "it was withdrawn", true)
-                        : waiting(changeRequest, 4, 0, "node 4 does not answer")
+                        ? new ChangeStatus(changeRequest.change(), 0, 0, "the change was withdrawn", true)
+                        : waiting(changeRequest, 4, 0, "node 4 does not respond")
                 : changeRequest.added().contains(5)
                         ? waiting(changeRequest, 0, 0, "")
                         : null; // The leader does not respond to other changes.
@@ -136,17 +136,17 @@ class ClientChangeTest extends LeakChecked {
                     .hasMessageContaining("cancelled");
             assertThat(failure(late))
                     .isInstanceOf(PaxosException.NotExecuted.class)
-                    .hasMessageContaining("node 4 does not answer");
+                    .hasMessageContaining("node 4 does not respond");
             assertThat(failure(silent)).isInstanceOf(PaxosException.OutcomeUnknown.class);
             assertThat(failure(proposed))
                     .isInstanceOf(PaxosException.OutcomeUnknown.class)
                     .hasMessageContaining("withId(" + proposed.id() + "L)");
 
             cluster.changeHandler =
-                    changeRequest -> new ChangeStatus(changeRequest.change(), 0, 0, "node 4 is a member already", true);
+                    changeRequest -> new ChangeStatus(changeRequest.change(), 0, 0, "node 4 is already a member", true);
             assertThat(failure(client.members().add(4)))
                     .isInstanceOf(PaxosException.NotExecuted.class)
-                    .hasMessageContaining("a member already");
+                    .hasMessageContaining("already a member");
         }
     }
 
@@ -157,7 +157,8 @@ class ClientChangeTest extends LeakChecked {
             assertThat(failure(
                             client.members().withDeadline(Duration.ofSeconds(1)).add(4)))
                     .isInstanceOf(PaxosException.NotExecuted.class)
-                    .hasMessageContaining("node 1 runs a version of the library that does not know changes");
+                    .hasMessageContaining(
+                            "node 1 runs a version of the library that does not support membership changes");
             assertThat(client.propose("a").get()).isEqualTo("a#1");
         }
         assertThat(cluster.changeRequests).isEmpty();

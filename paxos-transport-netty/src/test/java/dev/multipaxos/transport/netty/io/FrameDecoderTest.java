@@ -41,8 +41,8 @@ class FrameDecoderTest {
     @Test
     void a_frame_one_byte_over_the_limit_is_refused_with_its_size_and_the_limit() {
         assertThatThrownBy(() -> channel.writeInbound(frame(BODY_BYTES_MAX + 1)))
-                .hasStackTraceContaining("announced a frame of " + (BODY_BYTES_MAX + 1) + " bytes, " + BODY_BYTES_MAX
-                        + " are allowed here");
+                .hasStackTraceContaining("announced a frame of " + (BODY_BYTES_MAX + 1) + " bytes, but the limit is "
+                        + BODY_BYTES_MAX + ":");
         assertThat(channel.writeInbound(frame(1)))
                 .as("input after the error is discarded")
                 .isFalse();

@@ -81,8 +81,8 @@ class HostilePortTest extends LeakChecked {
     void an_http_request_is_refused_as_a_possible_other_protocol() throws IOException {
         closesOn(
                 "GET / HTTP/1.1\r\nHost: here\r\n\r\n".getBytes(StandardCharsets.US_ASCII),
-                "announced a frame of 1195725851 bytes, 65536 are allowed here: its limits differ, or it speaks"
-                        + " another protocol");
+                "announced a frame of 1195725851 bytes, but the limit is 65536: the limits of the two sides"
+                        + " differ, or this is a different protocol");
     }
 
     @Test
@@ -92,7 +92,7 @@ class HostilePortTest extends LeakChecked {
 
     @Test
     void a_zero_length_is_refused() throws IOException {
-        closesOn(new byte[4], "announced a frame of 0 bytes, fewer than the 5 that every frame has");
+        closesOn(new byte[4], "announced a frame of 0 bytes, below the minimum of 5");
     }
 
     @Test
@@ -102,15 +102,15 @@ class HostilePortTest extends LeakChecked {
 
     @Test
     void data_and_pings_before_the_handshake_are_refused() throws IOException {
-        closesOn(RawSocket.frame(Frame.DATA, "me first"), "sent data before its greeting was answered");
-        closesOn(RawSocket.frame(Frame.PING, ""), "sent a ping before its greeting");
+        closesOn(RawSocket.frame(Frame.DATA, "me first"), "sent data before the handshake completed");
+        closesOn(RawSocket.frame(Frame.PING, ""), "sent a ping before the handshake completed");
     }
 
     @Test
     void control_characters_in_a_refusal_reason_cannot_forge_log_lines() throws IOException {
         closesOn(
                 RawSocket.frame(Frame.REFUSED, "bye\r\n12:00:00 ERROR \u001b[31mthe disk is lost\u2028"),
-                "closes its connection: bye??12:00:00 ERROR ?[31mthe disk is lost?");
+                "closed its connection: bye??12:00:00 ERROR ?[31mthe disk is lost?");
     }
 
     @Test
@@ -119,7 +119,7 @@ class HostilePortTest extends LeakChecked {
         for (int i = 4; i < frame.length; i++) {
             byte[] damaged = frame.clone();
             damaged[i] ^= 0x10;
-            closesOn(damaged, "damaged on the way");
+            closesOn(damaged, "corrupted in transit");
             node.close();
             LOG.clear();
             node = FakeNode.started(1); // A new node does not suppress the repeated warning.
@@ -162,7 +162,7 @@ class HostilePortTest extends LeakChecked {
         assertThat(LOG.stream().filter(line -> line.getLevel() == Level.WARN).map(ILoggingEvent::getFormattedMessage))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("announced a frame of 1195725851 bytes"),
-                        line -> assertThat(line).contains("began with TLS"),
+                        line -> assertThat(line).contains("started a TLS handshake"),
                         line -> assertThat(line).contains("announced a frame of 0 bytes"),
                         line -> assertThat(line).contains("was not admitted within 300 ms"));
     }
@@ -232,7 +232,7 @@ class HostilePortTest extends LeakChecked {
             Frame last = raw.readFrame();
             assertThat(last.kind()).isEqualTo(Frame.REFUSED);
             assertThat(last.body().toUtf8())
-                    .contains("you announced a frame of 2147483642 bytes, 4194304 are allowed here");
+                    .contains("you announced a frame of 2147483642 bytes, but the limit is 4194304");
             assertThat(raw.isClosed()).isTrue();
         }
     }
@@ -242,7 +242,7 @@ class HostilePortTest extends LeakChecked {
         try (RawSocket raw = RawSocket.admitted(node, 0)) {
             raw.send(RawSocket.frame(Frame.HELLO, "0"));
             assertThat(raw.isClosed()).isTrue();
-            assertThat(logged(Level.WARN, "greeted twice")).isTrue();
+            assertThat(logged(Level.WARN, "sent a second hello")).isTrue();
         }
     }
 
@@ -262,11 +262,11 @@ class HostilePortTest extends LeakChecked {
         }
         try (FakeNode other = FakeNode.started(2, SHORT, FRAME_MAX)) {
             other.transport.connect(1, node.address());
-            other.await("the reason", () -> other.log("it refuses: wrong cluster: use another one"));
-            node.await("more attempts", () -> node.count("greeted", 2) >= 4);
-            assertThat(loggedTimes(Level.WARN, "it refuses")).isEqualTo(1);
+            other.await("the reason", () -> other.log("it refused the connection: wrong cluster: use another one"));
+            node.await("more attempts", () -> node.count("inboundHello", 2) >= 4);
+            assertThat(loggedTimes(Level.WARN, "it refused the connection")).isEqualTo(1);
             node.refusal = "another reason";
-            other.await("the other reason", () -> other.log("it refuses: another reason"));
+            other.await("the other reason", () -> other.log("it refused the connection: another reason"));
             node.admits = any -> true;
             other.await("the connection", () -> other.happened("connected", 1));
         }
@@ -278,7 +278,7 @@ class HostilePortTest extends LeakChecked {
             other.admits = any -> false;
             other.refusal = "storage id is new";
             other.transport.connect(1, node.address());
-            node.await("the reason", () -> node.log("closes its connection: storage id is new"));
+            node.await("the reason", () -> node.log("closed its connection: storage id is new"));
             other.admits = any -> true;
             other.await("the connection", () -> other.happened("connected", 1));
         }
@@ -288,7 +288,7 @@ class HostilePortTest extends LeakChecked {
     void a_peer_with_an_unexpected_node_id_is_refused() throws IOException {
         try (FakeNode other = FakeNode.started(2, SHORT, FRAME_MAX)) {
             other.transport.connect(7, node.address());
-            other.await("the reason", () -> other.log("dialled node 7, but found node 1"));
+            other.await("the reason", () -> other.log("connected to the address of node 7, but found node 1"));
             assertThat(other.happened("connected", 7)).isFalse();
             assertThat(other.send(7, "x")).isFalse();
         }
@@ -331,7 +331,7 @@ class HostilePortTest extends LeakChecked {
             other.send(RawSocket.frame(Frame.DATA, "fine"));
             node.await("the frame", () -> node.happened("peer", 6));
         }
-        assertThat(logged(Level.ERROR, "could not be handled")).isTrue();
+        assertThat(logged(Level.ERROR, "failed to handle data from")).isTrue();
     }
 
     @Test
@@ -372,7 +372,7 @@ class HostilePortTest extends LeakChecked {
             third.send(RawSocket.frame(Frame.HELLO, "0"));
             Frame refusal = third.readFrame();
             assertThat(refusal.kind()).isEqualTo(Frame.REFUSED);
-            assertThat(refusal.body().toUtf8()).startsWith("this node serves 2 clients already");
+            assertThat(refusal.body().toUtf8()).startsWith("this node already serves 2 clients");
 
             first.send(RawSocket.frame(Frame.DATA, "a"));
             server.await("a", () -> server.frames == 1);

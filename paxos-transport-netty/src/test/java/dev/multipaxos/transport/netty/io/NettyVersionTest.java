@@ -66,7 +66,7 @@ class NettyVersionTest {
     @Test
     void the_error_names_a_single_missing_artifact() throws IOException {
         addAll(NEW, "netty-codec");
-        assertThatThrownBy(this::check).hasMessageContaining("of which netty-codec is not on the path");
+        assertThatThrownBy(this::check).hasMessageContaining("but netty-codec is not on the path");
     }
 
     @Test

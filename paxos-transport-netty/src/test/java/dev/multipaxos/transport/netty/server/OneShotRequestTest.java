@@ -155,7 +155,7 @@ class OneShotRequestTest extends LeakChecked {
         try (FakeNode node = FakeNode.started(1, options, FRAME_MAX)) {
             ask(node);
             try (RawSocket server = acceptRequest()) {
-                assertThat(outcomes.await()).isEqualTo(address + ": no answer came within 4000 ms");
+                assertThat(outcomes.await()).isEqualTo(address + ": no response within 4000 ms");
                 assertThat(server.isClosed()).isTrue();
             }
         }
@@ -166,7 +166,7 @@ class OneShotRequestTest extends LeakChecked {
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
             acceptRequest().close();
-            assertThat(outcomes.await()).isEqualTo(address + ": it closed the connection before it answered");
+            assertThat(outcomes.await()).isEqualTo(address + ": it closed the connection before responding");
         }
     }
 
@@ -176,7 +176,7 @@ class OneShotRequestTest extends LeakChecked {
             ask(node);
             try (RawSocket server = accept()) {
                 server.send(RawSocket.frame(Frame.REFUSED, "come back tomorrow"));
-                assertThat(outcomes.await()).isEqualTo(address + ": it refuses: come back tomorrow");
+                assertThat(outcomes.await()).isEqualTo(address + ": it refused the connection: come back tomorrow");
             }
         }
     }
@@ -188,7 +188,7 @@ class OneShotRequestTest extends LeakChecked {
             ask(node);
             try (RawSocket server = accept()) {
                 server.send(RawSocket.frame(Frame.HELLO, refusal));
-                assertThat(outcomes.await()).isEqualTo(address + ": it refuses: you were removed");
+                assertThat(outcomes.await()).isEqualTo(address + ": it refused the connection: you were removed");
             }
         }
     }
@@ -201,7 +201,7 @@ class OneShotRequestTest extends LeakChecked {
                 server.send(RawSocket.frame(Frame.DATA, "x".repeat(FRAME_MAX + 1)));
                 assertThat(outcomes.await())
                         .startsWith(address)
-                        .contains("announced a frame of 1001 bytes, 1000 are allowed here");
+                        .contains("announced a frame of 1001 bytes, but the limit is 1000");
                 Frame last = server.readFrame();
                 assertThat(last.kind()).isEqualTo(Frame.REFUSED);
                 assertThat(last.body().toUtf8()).startsWith("you announced a frame of 1001 bytes");
@@ -216,7 +216,7 @@ class OneShotRequestTest extends LeakChecked {
             try (RawSocket server = acceptRequest()) {
                 node.stop();
                 assertThat(outcomes.all)
-                        .containsExactly(address + ": this node's transport was closed before an answer came");
+                        .containsExactly(address + ": this node's transport was closed before a response arrived");
                 assertThat(server.isClosed()).isTrue();
             }
         }

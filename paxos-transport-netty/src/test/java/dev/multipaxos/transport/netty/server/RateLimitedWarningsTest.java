@@ -90,12 +90,16 @@ class RateLimitedWarningsTest {
                 .hasSize(2)
                 .last()
                 .isEqualTo(
-                        "more such warnings within a minute: 999, the last: 10.0.0.9:1000 announced a frame of 1000 bytes");
+                        "suppressed 999 similar warnings in the last minute; the latest: 10.0.0.9:1000 announced a frame of 1000 bytes");
 
         probe(2_000);
         assertThat(log.lines).hasSize(2);
         aMinutePasses();
-        assertThat(log.lines).hasSize(3).last().asString().contains("a minute: 1, the last");
+        assertThat(log.lines)
+                .hasSize(3)
+                .last()
+                .asString()
+                .contains("suppressed 1 similar warnings in the last minute; the latest");
 
         aMinutePasses();
         assertThat(log.lines).as("after a quiet minute").hasSize(3);
@@ -126,11 +130,15 @@ class RateLimitedWarningsTest {
     @Test
     void refusals_with_ever_changing_reasons_cannot_flood_the_log() {
         for (int i = 0; i < 10_000; i++) {
-            rateLimitedWarnings.refusal("10.0.0.9:7", "closes its connection", "reason " + i, this::inAMinute);
+            rateLimitedWarnings.refusal("10.0.0.9:7", "closed its connection", "reason " + i, this::inAMinute);
         }
         assertThat(log.lines).hasSize(21);
         aMinutePasses();
-        assertThat(log.lines).hasSize(22).last().asString().contains("a minute: 9979, the last");
+        assertThat(log.lines)
+                .hasSize(22)
+                .last()
+                .asString()
+                .contains("suppressed 9979 similar warnings in the last minute; the latest");
         aMinutePasses();
         assertThat(later).isEmpty();
     }
