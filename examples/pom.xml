@@ -37,7 +37,7 @@
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-ranges</artifactId>
     </dependency>
-    <!-- for the checker of histories -->
+    <!-- Provides the linearizability checker. -->
     <dependency>
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-testkit</artifactId>
@@ -50,7 +50,7 @@
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
     </dependency>
-    <!-- optional in the transport: a program that is run takes them, and does without elsewhere -->
+    <!-- The native transports are optional. The examples use them where they work. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>

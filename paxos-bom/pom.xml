@@ -3,7 +3,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- No parent: whoever imports this would get every version that the parent manages. PublishedPomsTest keeps it like the others. -->
+  <!-- The BOM has no parent, because an importer would get every version that the parent manages. PublishedPomsTest keeps the metadata equal. -->
   <groupId>dev.multipaxos</groupId>
   <artifactId>paxos-bom</artifactId>
   <version>0.1.0-SNAPSHOT</version>
@@ -78,7 +78,7 @@
     <pluginManagement>
       <plugins>
         <plugin>
-          <!-- so that spotless:apply is understood here, too -->
+          <!-- Lets spotless:apply run from the root. -->
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
           <version>3.11.0</version>
@@ -86,4 +86,27 @@
       </plugins>
     </pluginManagement>
   </build>
+
+  <profiles>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <phase>verify</phase>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

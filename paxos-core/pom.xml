@@ -13,6 +13,10 @@
   <name>Multipaxos :: Core</name>
   <description>Multi-Paxos replication inside an application: the node, its interfaces and the protocol</description>
 
+  <properties>
+    <test.reads>--add-reads dev.multipaxos=ch.qos.logback.classic,ch.qos.logback.core</test.reads>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -59,15 +63,6 @@
             </goals>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <!-- these tests compute, and open no ports: two at a time, on a machine with two cores -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <forkCount>2</forkCount>
-          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC --add-reads dev.multipaxos=ch.qos.logback.classic,ch.qos.logback.core</argLine>
-        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -18,7 +18,7 @@
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-core</artifactId>
     </dependency>
-    <!-- only for RangesPage, whose users have it anyway -->
+    <!-- Only RangesPage needs it, and its users already depend on it. -->
     <dependency>
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-ranges</artifactId>
@@ -68,7 +68,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- the tests need the test kit, a friend of the core that this module has no use for: they are on the class path -->
+        <!-- The tests run on the class path, because this module does not require the test kit. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>

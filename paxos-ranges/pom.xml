@@ -79,7 +79,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- the tests need the storage, which this module has no use for: they are on the class path -->
+        <!-- The tests run on the class path, because this module does not require the storage. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>

@@ -27,7 +27,7 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
-      <!-- of the commands in bin/ only -->
+      <!-- Only bin/simulate needs it. -->
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
       <optional>true</optional>
@@ -38,7 +38,7 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <!-- for those who extend the contracts or write a @ClusterTest; they bring it themselves -->
+      <!-- Users who extend a contract or write a @ClusterTest already depend on it. -->
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
       <optional>true</optional>
@@ -68,7 +68,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- what bin/simulate runs: one jar with all it needs; neither installed nor published -->
+        <!-- Builds the self-contained jar that bin/simulate runs. It is neither installed nor published. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
         <configuration>

@@ -14,7 +14,7 @@
   <description>The command paxos, for those who operate a cluster</description>
 
   <properties>
-    <!-- people download the archive; no program depends on this -->
+    <!-- Users download the archive; no program depends on this artifact. -->
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
@@ -65,7 +65,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- one jar with all that the command needs -->
+        <!-- Builds the self-contained jar of the command. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
         <configuration>
@@ -102,7 +102,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- what completes the command in a shell -->
+        <!-- Generates the shell completion script. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
@@ -125,7 +125,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- the download: tar.gz and zip -->
+        <!-- Builds the tar.gz and zip archives. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
         <configuration>
@@ -146,15 +146,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- its commands end before it pays to compile them well -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid</argLine>
-        </configuration>
-      </plugin>
-      <plugin>
-        <!-- tests the archive -->
+        <!-- Tests the archive. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>

@@ -13,6 +13,10 @@
   <name>Multipaxos :: Transport :: Netty</name>
   <description>TCP between Multipaxos nodes, and the client for processes that are no members</description>
 
+  <properties>
+    <test.reads>--add-reads dev.multipaxos.transport.netty=ch.qos.logback.classic,ch.qos.logback.core</test.reads>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.multipaxos</groupId>
@@ -35,7 +39,7 @@
       <artifactId>netty-transport</artifactId>
     </dependency>
     <dependency>
-      <!-- brings the codec, whose artifact has another name in Netty 4.1 -->
+      <!-- Also brings in the codec artifact, which has a different name in Netty 4.1. -->
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
     </dependency>
@@ -73,7 +77,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- many applications have it, and Netty would then prefer it to the JDK's TLS -->
+      <!-- Many applications have it on the class path, and Netty would then prefer it to the JDK's TLS. -->
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-boringssl-static</artifactId>
       <scope>test</scope>
@@ -91,8 +95,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- the tests read the log: they fail on a lost buffer, and look for what people are told -->
-          <argLine>@{argLine} -Xmx1g -Dio.netty.leakDetection.level=paranoid --add-reads dev.multipaxos.transport.netty=ch.qos.logback.classic,ch.qos.logback.core</argLine>
+          <!-- Most of these tests wait for sockets and timeouts. -->
+          <forkCount>3</forkCount>
           <systemPropertyVariables>
             <netty.version>${netty.version}</netty.version>
           </systemPropertyVariables>

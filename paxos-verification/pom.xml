@@ -69,13 +69,12 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- One computes while the other waits; each has ports of its own. The simulations of ranges handle their messages. -->
-          <forkCount>2</forkCount>
-          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -Dio.netty.leakDetection.level=paranoid -Dfork=${surefire.forkNumber}</argLine>
+          <!-- Many of these tests wait for elections and timeouts. -->
+          <forkCount>4</forkCount>
         </configuration>
         <executions>
           <execution>
-            <!-- Alone, as it uses all processors. Each bug has classes of its own, which run too briefly for the optimizing compiler to pay. -->
+            <!-- Runs in one JVM, which uses all processors. Each bug has its own classes, which run too briefly for the optimizing compiler. -->
             <id>planted-bugs</id>
             <phase>${planted-bugs.phase}</phase>
             <goals>
@@ -93,7 +92,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- those of whole nodes over TCP -->
+            <!-- The tests of complete nodes over TCP -->
             <id>oldest-libraries</id>
             <phase>${oldest-libraries.phase}</phase>
             <configuration>

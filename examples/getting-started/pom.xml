@@ -105,7 +105,7 @@
 
   <profiles>
     <profile>
-      <!-- What Multipaxos's own build adds. It is not on the page, and a copy of this directory elsewhere does without. -->
+      <!-- Additions for the project's own build. The guide does not show them, and a copy of this directory elsewhere does not use them. -->
       <id>in-the-project</id>
       <activation>
         <file>
@@ -182,7 +182,7 @@
       </build>
     </profile>
     <profile>
-      <!-- the test that starts processes, too -->
+      <!-- Also runs the test that starts processes. -->
       <id>all</id>
       <properties>
         <skipITs>${skipTests}</skipITs>

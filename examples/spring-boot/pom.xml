@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Stands by itself, as an application's POM does: nothing is inherited from the library's. -->
+<!-- Like an application's POM, this one inherits no settings from the library's. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
@@ -112,7 +112,7 @@
 
   <profiles>
     <profile>
-      <!-- What the project asks of its own code. A copy of this directory elsewhere does without. -->
+      <!-- The project's own static checks. A copy of this directory elsewhere does not use them. -->
       <id>in-the-project</id>
       <activation>
         <file>
@@ -173,7 +173,7 @@
       </build>
     </profile>
     <profile>
-      <!-- the test that starts processes, too -->
+      <!-- Also runs the test that starts processes. -->
       <id>all</id>
       <properties>
         <it.test>*IT</it.test>

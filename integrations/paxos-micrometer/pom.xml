@@ -72,7 +72,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- the tests need the test kit, a friend of the core that this module has no use for: they are on the class path -->
+        <!-- The tests run on the class path, because this module does not require the test kit. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>

@@ -24,7 +24,8 @@ public record Command(Kind kind, long session, long sequence, long acknowledgedB
         CLOSE,
         /**
          * Raises the feature levels that all members support from this slot on. The payload is the encoded {@link
-         * FeatureLevels}. Only a leader creates this command, alone in its batch, and only when all members understand it.
+         * FeatureLevels}. Only a leader creates this command, alone in its batch, and only when all members understand
+         * it.
          */
         RAISE
     }

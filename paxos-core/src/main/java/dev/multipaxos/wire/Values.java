@@ -69,7 +69,7 @@ public final class Values {
 
     private static Ballot ballot(long round, int node) throws WireException {
         if (round < 0 || node < 0 || (round == 0) != (node == 0)) {
-            throw HeaderFields.bad("no ballot: round " + round + ", node " + node);
+            throw HeaderFields.bad("invalid ballot: round " + round + ", node " + node);
         }
         return round == 0 ? Ballot.ZERO : new Ballot(round, node);
     }

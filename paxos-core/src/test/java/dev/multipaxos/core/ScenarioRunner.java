@@ -287,7 +287,7 @@ final class ScenarioRunner {
 
     private List<String> heal(Words words) {
         cuts.clear();
-        return List.of("everybody reaches everybody");
+        return List.of("all links are restored");
     }
 
     private static String kinds(List<Flight> flights) {
@@ -332,7 +332,7 @@ final class ScenarioRunner {
         for (int i = 0; i < ticks; i++) {
             cluster().tick(node.id);
         }
-        return List.of("server " + node.id + " says: " + kinds(sentSince(before)));
+        return List.of("server " + node.id + " sends: " + kinds(sentSince(before)));
     }
 
     private List<Flight> sentSince(List<Flight> before) {
@@ -348,7 +348,7 @@ final class ScenarioRunner {
                         + node.replica().ballot());
             }
         }
-        return leaders.isEmpty() ? List.of("nobody leads") : leaders;
+        return leaders.isEmpty() ? List.of("there is no leader") : leaders;
     }
 
     // ---- disks and crashes ----
@@ -356,11 +356,11 @@ final class ScenarioRunner {
     private List<String> disks(Words words) {
         if (words.consumeIf("slow")) {
             cluster().syncAtOnce = false;
-            return List.of("what is written reaches a disk when it is forced");
+            return List.of("writes become durable at the next fsync");
         }
         if (words.consumeIf("fast")) {
             cluster().syncAtOnce = true;
-            return List.of("what is written is on the disk at once");
+            return List.of("writes are durable immediately");
         }
         throw new IllegalArgumentException("disks are 'slow' or 'fast'");
     }
@@ -375,7 +375,7 @@ final class ScenarioRunner {
         List<Flight> before = List.copyOf(cluster().network);
         cluster().force(node.id);
         return List.of((records == 1 ? "1 record is" : records + " records are") + " now durable; server " + node.id
-                + " says: " + kinds(sentSince(before)));
+                + " sends: " + kinds(sentSince(before)));
     }
 
     private List<String> crash(Words words) {
@@ -392,7 +392,7 @@ final class ScenarioRunner {
             throw new IllegalArgumentException("server " + node.id + " is up");
         }
         cluster().restart(node.id);
-        return List.of("server " + node.id + " is back with what its disk holds");
+        return List.of("server " + node.id + " has restarted from its disk");
     }
 
     // ---- inspection ----

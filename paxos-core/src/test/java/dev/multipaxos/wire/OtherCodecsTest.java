@@ -98,7 +98,7 @@ class OtherCodecsTest {
 
     @Test
     void an_invalid_handshake_is_refused() {
-        refused(() -> HelloCodec.decode(Bytes.utf8("GET / HTTP/1.1\r\n\r\n")), "greeting");
+        refused(() -> HelloCodec.decode(Bytes.utf8("GET / HTTP/1.1\r\n\r\n")), "handshake");
         refused(() -> HelloCodec.decode(Bytes.EMPTY), "a handshake without a version");
         refused(
                 () -> HelloCodec.decode(

@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -18,17 +19,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Holds the house up ({@code docs/architecture.md}): dependencies point inward, the protocol is pure, and what is published is a
- * module. It looks at the compiled classes of the modules built before this one, and at the sources of those built after.
+ * Enforces the structure that {@code docs/architecture.md} describes: dependencies point inward, the protocol is pure,
+ * and every published artifact is a Java module. It reads the compiled classes of the modules that are built before
+ * this one, and the sources of the others.
  */
 class ArchitectureTest {
 
@@ -42,23 +46,50 @@ class ArchitectureTest {
     private static final String SESSION = "dev.multipaxos.session";
     private static final String RUNTIME = "dev.multipaxos.runtime";
 
-    /** The rooms of the runtime: each knows only those before it. What is outside of them knows them all, and none knows that. */
-    private static final List<String> ROOMS =
-            List.of("session", "loop", "execution", "copies", "journal", "peer", "calls", "snapshot");
-
-    /** Runs many nodes in one process: it knows the whole runtime, and nothing in that knows it. */
-    private static final String HOST = "dev.multipaxos.runtime.host..";
-
     private static final String STORAGE = "dev.multipaxos.storage..";
     private static final String NETTY = "dev.multipaxos.transport.netty..";
     private static final String TESTKIT = "dev.multipaxos.testkit..";
 
-    /** Made of this language and nothing else. */
+    /** The JDK packages that every package may use. */
     private static final String[] BASICS = {
         "java.lang", "java.lang.invoke", "java.lang.runtime", "java.util", "java.util.function", "java.util.stream"
     };
 
     private static final String ANNOTATIONS = "org.jspecify.annotations";
+
+    /** The subpackages in dependency order: each may use only those before it. "" is the parent package itself. */
+    private static final Map<String, List<String>> LAYERS = Map.of(
+            RUNTIME,
+            List.of(
+                    "session",
+                    "loop",
+                    "execution",
+                    "divergence",
+                    "journal",
+                    "peer",
+                    "calls",
+                    "snapshot",
+                    "environment",
+                    "startup",
+                    "leadership",
+                    "membership",
+                    "group",
+                    "node",
+                    "host.."),
+            "dev.multipaxos.wire",
+            List.of("proto..", "", "stored", "catalog", "peer", "client"),
+            "dev.multipaxos.storage",
+            List.of("disk", "inspect", "io", "crypto", "format", "directory", "journal", "snapshot", "verify", ""),
+            "dev.multipaxos.transport.netty",
+            List.of("io", "tls", "connection", "server", "client", "client.routing", ""));
+
+    /** The exported types that the internal packages of their module may use. */
+    private static final Set<String> PUBLIC_VALUE_TYPES = Set.of(
+            "dev.multipaxos.storage.StorageKeys",
+            "dev.multipaxos.transport.netty.MemberList",
+            "dev.multipaxos.transport.netty.NettyOptions");
+
+    private static final int TYPES_PER_PACKAGE_MAX = 30;
 
     private static JavaClasses library;
 
@@ -74,25 +105,23 @@ class ArchitectureTest {
                 .isTrue();
     }
 
-    // ---- directions ----
-
     @Test
-    void the_byte_values_are_a_leaf() {
+    void the_bytes_package_depends_on_no_other_package() {
         mayUse(BYTES, BYTES, "java.nio", "java.nio.charset").check(library);
     }
 
     @Test
-    void the_ports_depend_on_nothing_but_bytes() {
-        mayUse(SPI, SPI, BYTES, "java.io", "java.util.zip").check(library); // a snapshot's id is a CRC-32C
+    void the_spi_depends_only_on_bytes() {
+        mayUse(SPI, SPI, BYTES, "java.io", "java.util.zip").check(library); // A snapshot's id is a CRC-32C.
     }
 
     @Test
-    void the_protocol_depends_on_nothing_but_bytes() {
+    void the_protocol_depends_only_on_bytes() {
         mayUse(CORE, CORE, BYTES).check(library);
     }
 
     @Test
-    void the_codec_knows_the_protocol_and_neither_the_ports_nor_the_threads() {
+    void the_wire_formats_depend_on_the_protocol_but_not_on_the_spi_or_the_runtime() {
         mayUse(
                         WIRE,
                         WIRE,
@@ -107,12 +136,12 @@ class ArchitectureTest {
     }
 
     @Test
-    void a_clients_half_of_a_session_knows_its_commands_and_nobody_who_has_one() {
+    void the_client_session_depends_only_on_the_wire_formats() {
         mayUse(SESSION, SESSION, WIRE, BYTES, "java.util.concurrent.atomic").check(library);
     }
 
     @Test
-    void the_runtime_knows_the_ports_and_none_of_their_implementations() {
+    void the_runtime_depends_on_the_spi_but_not_on_its_implementations() {
         noClasses()
                 .that()
                 .resideInAnyPackage(RUNTIME + "..", API)
@@ -123,49 +152,61 @@ class ArchitectureTest {
     }
 
     @Test
-    void a_room_of_the_runtime_knows_only_the_rooms_before_it() {
-        for (int room = 0; room < ROOMS.size(); room++) {
-            String[] unknown = Stream.concat(
-                            Stream.of(RUNTIME, HOST),
-                            ROOMS.stream().skip(room + 1L).map(ArchitectureTest::room))
-                    .toArray(String[]::new);
-            noClasses()
+    void an_internal_package_uses_only_the_packages_before_it() {
+        for (String parent : LAYERS.keySet()) {
+            List<String> layers = layers(parent);
+            classes()
                     .that()
-                    .resideInAPackage(room(ROOMS.get(room)))
+                    .resideInAPackage(parent + "..")
+                    .and()
+                    .doNotHaveSimpleName("package-info")
                     .should()
-                    .dependOnClassesThat()
-                    .resideInAnyPackage(unknown)
+                    .resideInAnyPackage(layers.toArray(String[]::new))
                     .check(library);
+            for (int layer = 0; layer < layers.size() - 1; layer++) {
+                String[] later = layers.subList(layer + 1, layers.size()).toArray(String[]::new);
+                noClasses()
+                        .that()
+                        .resideInAPackage(layers.get(layer))
+                        .should()
+                        .dependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(later)
+                                .and(DescribedPredicate.not(named("a public value type", PUBLIC_VALUE_TYPES))))
+                        .check(library);
+            }
         }
     }
 
-    @Test
-    void every_package_of_the_runtime_is_a_room() {
-        classes()
-                .that()
-                .resideInAPackage(RUNTIME + "..")
-                .should()
-                .resideInAnyPackage(
-                        Stream.concat(Stream.of(RUNTIME, HOST), ROOMS.stream().map(ArchitectureTest::room))
-                                .toArray(String[]::new))
-                .check(library);
+    private static List<String> layers(String parent) {
+        return requireNonNull(LAYERS.get(parent)).stream()
+                .map(name -> name.isEmpty() ? parent : parent + "." + name)
+                .toList();
     }
 
     @Test
-    void no_two_packages_need_each_other_but_the_public_one_and_what_runs_it() {
+    void no_internal_package_has_more_than_30_types() {
+        Map<String, Long> types = library.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                .map(JavaClass::getPackageName)
+                .filter(name -> LAYERS.keySet().stream().anyMatch(name::startsWith) && !name.contains(".proto"))
+                .collect(Collectors.groupingBy(name -> name, Collectors.counting()));
+
+        assertThat(types)
+                .isNotEmpty()
+                .allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(TYPES_PER_PACKAGE_MAX));
+    }
+
+    @Test
+    void packages_have_no_cycles_except_between_a_public_package_and_its_implementation() {
         slices().matching("dev.multipaxos.(**)")
                 .should()
                 .beFreeOfCycles()
                 .ignoreDependency(alwaysTrue(), JavaClass.Predicates.resideInAPackage(API))
+                .ignoreDependency(alwaysTrue(), named("a public value type", PUBLIC_VALUE_TYPES))
                 .check(library);
     }
 
-    private static String room(String name) {
-        return RUNTIME + "." + name;
-    }
-
     @Test
-    void the_storage_knows_its_port_and_nothing_of_the_protocol() {
+    void the_storage_does_not_depend_on_the_protocol() {
         noClasses()
                 .that()
                 .resideInAPackage(STORAGE)
@@ -176,7 +217,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void the_transport_knows_its_port_the_frames_and_the_public_types() {
+    void the_transport_does_not_depend_on_the_protocol_or_the_runtime() {
         noClasses()
                 .that()
                 .resideInAPackage(NETTY)
@@ -198,7 +239,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void nothing_that_is_shipped_depends_on_the_test_kit() {
+    void the_library_does_not_depend_on_the_test_kit() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage(TESTKIT)
@@ -209,18 +250,17 @@ class ArchitectureTest {
     }
 
     @Test
-    void examples_are_written_against_what_applications_see() throws IOException {
-        Pattern internal =
-                Pattern.compile("^import (static )?dev\\.multipaxos\\.(wire|session|runtime)\\..*", Pattern.MULTILINE);
+    void the_examples_use_only_exported_packages() throws IOException {
+        Pattern internal = Pattern.compile(
+                "^import (static )?dev\\.multipaxos\\.(wire|session|runtime|(storage|transport\\.netty)(?=\\.[a-z]))\\..*",
+                Pattern.MULTILINE);
         for (Path source : sources("examples")) {
             assertThat(Files.readString(source)).as("%s", source).doesNotContainPattern(internal);
         }
     }
 
-    // ---- purity ----
-
     @Test
-    void the_protocol_has_no_clock_no_chance_and_no_order_of_hashes() {
+    void the_protocol_uses_no_clock_randomness_or_hash_order() {
         Set<String> impure = Set.of(
                 "java.util.Random",
                 "java.util.SplittableRandom",
@@ -244,18 +284,18 @@ class ArchitectureTest {
                 .that()
                 .resideInAPackage(CORE)
                 .should()
-                .dependOnClassesThat(named("a source of surprise", impure))
+                .dependOnClassesThat(named("a source of nondeterminism", impure))
                 .check(library);
     }
 
     @Test
-    void the_protocol_calls_nothing_that_answers_differently_each_time() {
+    void the_protocol_calls_no_nondeterministic_method() {
         noClasses()
                 .that()
                 .resideInAPackage(CORE)
                 .should()
                 .accessTargetWhere(
-                        new DescribedPredicate<JavaAccess<?>>("the answer depends on more than the arguments") {
+                        new DescribedPredicate<JavaAccess<?>>("the result depends on more than the arguments") {
                             @Override
                             public boolean test(JavaAccess<?> access) {
                                 String owner = access.getTargetOwner().getFullName();
@@ -263,7 +303,7 @@ class ArchitectureTest {
                                 return switch (owner) {
                                     case "java.lang.System" -> !name.equals("arraycopy");
                                     case "java.lang.Math" -> name.equals("random");
-                                    // their iteration order is salted for each virtual machine
+                                    // Their iteration order differs between JVM runs.
                                     case "java.util.Map", "java.util.Set" ->
                                         name.equals("of") || name.equals("copyOf") || name.equals("ofEntries");
                                     case "java.util.Collections" -> name.equals("shuffle");
@@ -275,7 +315,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void the_purity_rules_see_what_they_forbid() {
+    void the_purity_rules_detect_a_violation() {
         JavaClasses culprit = new ClassFileImporter().importClasses(Culprit.class);
         ArchRule rule = noClasses().should().dependOnClassesThat(named("chance", Set.of("java.util.Random")));
 
@@ -284,10 +324,8 @@ class ArchitectureTest {
 
     record Culprit(Random chance) {}
 
-    // ---- the build ----
-
     @Test
-    void every_published_module_is_a_module() throws IOException {
+    void every_published_artifact_is_a_java_module() throws IOException {
         List<String> published = new ArrayList<>();
         for (String module : modules()) {
             String pom = Files.readString(ROOT.resolve(module).resolve("pom.xml"));
@@ -303,11 +341,11 @@ class ArchitectureTest {
     }
 
     @Test
-    void every_package_says_that_null_is_the_exception() throws IOException {
+    void every_package_is_null_marked() throws IOException {
         for (String module : modules()) {
             for (Path source : sources(module)) {
                 boolean ours =
-                        !module.equals("examples/getting-started"); // a reader types that, and nothing more than needed
+                        !module.equals("examples/getting-started"); // Readers type in that example, so it is minimal.
                 if (ours && !source.endsWith("module-info.java")) {
                     Path info = source.resolveSibling("package-info.java");
                     assertThat(info).isRegularFile();
@@ -324,14 +362,12 @@ class ArchitectureTest {
                 .containsPattern("<project\\.build\\.outputTimestamp>[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8}Z<");
     }
 
-    // ---- words of the rules ----
-
-    private static ArchRule mayUse(String who, String... whom) {
-        String[] all = Stream.concat(Stream.of(whom), Stream.concat(Stream.of(BASICS), Stream.of(ANNOTATIONS)))
+    private static ArchRule mayUse(String subject, String... allowed) {
+        String[] all = Stream.concat(Stream.of(allowed), Stream.concat(Stream.of(BASICS), Stream.of(ANNOTATIONS)))
                 .toArray(String[]::new);
         return classes()
                 .that()
-                .resideInAPackage(who)
+                .resideInAPackage(subject)
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(all);

@@ -10,14 +10,14 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Reads the POMs that applications get. */
+/** Checks the POMs that applications download. */
 class PublishedPomsTest {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
-    /** Whoever imports it gets every version in it: those of Jackson, JUnit and Netty are the application's business. */
+    /** An application that imports the BOM gets every version in it, so it must not manage Jackson, JUnit or Netty. */
     @Test
-    void the_bom_manages_the_published_modules_and_nothing_else() throws IOException {
+    void the_bom_manages_exactly_the_published_modules() throws IOException {
         String bom = pom("paxos-bom");
         assertThat(bom).doesNotContain("<parent>", "<scope>import</scope>");
         assertThat(all("<dependency>\\s*(.*?)\\s*</dependency>", bom))
@@ -27,23 +27,23 @@ class PublishedPomsTest {
         TreeSet<String> published = new TreeSet<>();
         for (String module : all("<module>(.*?)</module>", pom(""))) {
             if (!module.equals("paxos-bom") && !pom(module).contains("<maven.deploy.skip>true<")) {
-                published.add(module);
+                published.add(Path.of(module).getFileName().toString());
             }
         }
         assertThat(all("<dependency>.*?<artifactId>(.*?)</artifactId>", bom))
                 .containsExactlyInAnyOrderElementsOf(published);
     }
 
-    /** It has no parent to have them from. */
+    /** The BOM has no parent to inherit these elements from. */
     @Test
-    void the_bom_has_the_version_and_the_home_of_the_project() throws IOException {
+    void the_bom_repeats_the_version_and_metadata_of_the_project() throws IOException {
         for (String element : List.of("version", "url", "connection", "licenses", "developers", "inceptionYear")) {
             assertThat(first(element, pom("paxos-bom"))).as(element).isEqualTo(first(element, pom("")));
         }
     }
 
     @Test
-    void what_is_published_has_a_name_and_says_what_it_is() throws IOException {
+    void every_published_module_has_a_name_and_a_description() throws IOException {
         for (String module : all("<module>(.*?)</module>", pom(""))) {
             if (!pom(module).contains("<maven.deploy.skip>true<")) {
                 assertThat(pom(module)).as(module).contains("<name>", "<description>");

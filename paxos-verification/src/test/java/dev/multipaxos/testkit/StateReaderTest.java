@@ -81,7 +81,7 @@ class StateReaderTest {
             assertThatThrownBy(() -> node.reader(String.class))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessage("the state machine of this node is a " + Replacing.class.getName() + " wrapping a "
-                            + Counter.class.getName() + ", and no java.lang.String");
+                            + Counter.class.getName() + ", not a java.lang.String");
         }
     }
 

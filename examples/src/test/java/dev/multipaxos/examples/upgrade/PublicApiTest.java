@@ -78,7 +78,7 @@ class PublicApiTest {
     void the_packages_that_an_earlier_version_exported_are_still_exported(Path version) throws IOException {
         for (Path jar : jars(version)) {
             String module = jar.getFileName().toString().replace(".jar", "");
-            String now = Files.readString(ROOT.resolve(module).resolve("src/main/java/module-info.java"));
+            String now = Files.readString(directory(module).resolve("src/main/java/module-info.java"));
             assertThat(now).contains("module " + descriptor(jar).name() + " {");
             assertThat(exports(jar))
                     .isNotEmpty()
@@ -106,7 +106,7 @@ class PublicApiTest {
 
     /** {@return a jar of the classes that this build has compiled for a module} */
     private static byte[] compiled(String module) throws IOException {
-        Path classes = ROOT.resolve(module).resolve("target").resolve("classes");
+        Path classes = directory(module).resolve("target").resolve("classes");
         assertThat(classes).as("run the build from the root directory").isDirectory();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (Stream<Path> files = Files.walk(classes);
@@ -158,5 +158,10 @@ class PublicApiTest {
         compared.getCompatibilityChanges().stream()
                 .filter(compatible.negate())
                 .forEach(change -> breaks.add(what + ": " + change.getType()));
+    }
+
+    private static Path directory(String module) {
+        Path integration = ROOT.resolve("integrations").resolve(module);
+        return Files.isDirectory(integration) ? integration : ROOT.resolve(module);
     }
 }

@@ -24,8 +24,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link RequestBudget} budget
- * until it completes.
+ * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link RequestBudget}
+ * budget until it completes.
  *
  * <p>Owned by the event loop. Like every read, a query runs on the apply thread.
  */

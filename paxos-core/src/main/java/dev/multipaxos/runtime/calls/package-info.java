@@ -6,7 +6,8 @@
  * <p>Callers must follow two rules:
  *
  * <ul>
- * <li>A call acquires its {@code RequestBudget} budget before it is added, and releases it when its result is delivered.
+ * <li>A call acquires its {@code RequestBudget} budget before it is added, and releases it when its result is
+ *     delivered.
  * <li>Code that removes a call from a table must complete it, exactly once.
  * </ul>
  */

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Detects replica divergence by comparing the members' digests ({@code docs/decisions/0043-copies-that-reportDivergence.md}).
- * Only a member that differs from a majority stops. Each member makes that decision for itself, and only reports the
- * divergence of others. Owned by the event loop.
+ * Detects replica divergence by comparing the members' digests ({@code
+ * docs/decisions/0043-copies-that-differ.md}). Only a member that differs from a majority stops. Each member
+ * makes that decision for itself, and only reports the divergence of others. Owned by the event loop.
  */
 public final class DivergenceDetector {
     private static final Logger LOG = NodeLog.of(DivergenceDetector.class);

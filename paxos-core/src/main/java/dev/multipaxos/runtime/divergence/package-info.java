@@ -1,6 +1,6 @@
 /**
- * Detects replica divergence. {@link dev.multipaxos.runtime.divergence.DivergenceDetector} compares the members' digests, and {@link
- * dev.multipaxos.runtime.divergence.BuildFingerprint} determines which members are comparable.
+ * Detects replica divergence. {@link dev.multipaxos.runtime.divergence.DivergenceDetector} compares the members'
+ * digests, and {@link dev.multipaxos.runtime.divergence.BuildFingerprint} determines which members are comparable.
  */
 @NullMarked
 package dev.multipaxos.runtime.divergence;

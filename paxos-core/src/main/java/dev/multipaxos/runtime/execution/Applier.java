@@ -243,7 +243,10 @@ public final class Applier implements Job {
         tasks.add(new Other(work));
     }
 
-    /** Runs a task before any task that is queued later. Only {@link #flushLazyTasks} wakes the thread for this task alone. */
+    /**
+     * Runs a task before any task that is queued later. Only {@link #flushLazyTasks} wakes the thread for this task
+     * alone.
+     */
     public void runBeforeNext(Runnable work) {
         tasks.addLazily(new Other(work));
     }

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * batch. They normally run on a dedicated thread, so that the loop continues during an fsync. If the loop has no other
  * work and the disk has been fast, they run on the loop, which saves two thread handoffs ({@code docs/decisions/0028}).
  *
- * <p>The thread that writes the journal must hold {@code writeLock}. When the loop writes, the records are durable and the
- * driver has been notified by the time {@link #sync(long)} returns. A failure ends the journal thread and so stops the
- * node; no further record becomes durable.
+ * <p>The thread that writes the journal must hold {@code writeLock}. When the loop writes, the records are durable and
+ * the driver has been notified by the time {@link #sync(long)} returns. A failure ends the journal thread and so stops
+ * the node; no further record becomes durable.
  */
 public final class JournalJob implements Job, Driver.Journal {
 

@@ -24,8 +24,8 @@ public final class BatchQueue<T> {
     }
 
     /**
-     * Adds an item that does not trigger a push. It is published with the next urgent item, or after {@link #markUrgent}.
-     * Loop only.
+     * Adds an item that does not trigger a push. It is published with the next urgent item, or after {@link
+     * #markUrgent}. Loop only.
      */
     public void addLazily(T item) {
         unpublished.add(item);

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Frames are limited in bytes and dropped above the limit, since a lost frame costs only time. Drained frames count
  * against the limit until the next turn begins. Each {@link Part} has its own limit, so that no other traffic crowds
  * out messages between members. An eighth of each limit is reserved for short frames, so that a flood of values does
- * not cause heartbeats to be dropped. Calls are limited by their {@link RequestBudget} before they are added, and all other
- * events by the work that the loop itself requested. Neither is ever dropped.
+ * not cause heartbeats to be dropped. Calls are limited by their {@link RequestBudget} before they are added, and all
+ * other events by the work that the loop itself requested. Neither is ever dropped.
  * @param <L> the loop that handles the events
  */
 public final class Mailbox<L> {

@@ -75,7 +75,9 @@ public final class FeatureLevelUpgrade {
         due = true;
     }
 
-    /** Declares that the members run on hosts, which all support the catalog's levels and {@link FeatureLevels#EVENTS}. */
+    /**
+     * Declares that the members run on hosts, which all support the catalog's levels and {@link FeatureLevels#EVENTS}.
+     */
     public void trust(ClusterFeatureLevels catalog) {
         ofHosts = catalog;
     }
@@ -173,8 +175,8 @@ public final class FeatureLevelUpgrade {
     }
 
     /**
-     * {@return the levels that all members support; {@link FeatureLevels#NONE} if one is offline or does not support raising
-     * levels}
+     * {@return the levels that all members support; {@link FeatureLevels#NONE} if one is offline or does not support
+     * raising levels}
      */
     private FeatureLevels common(FeatureLevels known) {
         Set<Integer> reached = connected.get();

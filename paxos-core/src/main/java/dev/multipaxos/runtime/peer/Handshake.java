@@ -265,8 +265,8 @@ public final class Handshake {
     }
 
     /**
-     * {@return the levels that a peer last announced; {@link FeatureLevels#NONE} if it has not connected since this node
-     * started}
+     * {@return the levels that a peer last announced; {@link FeatureLevels#NONE} if it has not connected since this
+     * node started}
      */
     public FeatureLevels levels(int node) {
         KnownStorage storage = storages.get(node);

@@ -125,8 +125,8 @@ final class KnownStorage {
     }
 
     /**
-     * {@return the levels that the peer last announced; {@link FeatureLevels#NONE} if it has not connected since this node
-     * started}
+     * {@return the levels that the peer last announced; {@link FeatureLevels#NONE} if it has not connected since this
+     * node started}
      */
     synchronized FeatureLevels levels() {
         return levels;

@@ -297,7 +297,7 @@ public final class ClientCodec {
                 return new ClientMessage.Description(
                         answer.getId(),
                         Bytes.wrap(answer.getFoundingRecord().toByteArray()),
-                        HeaderFields.node("who answers", answer.getNode()),
+                        HeaderFields.node("the responding member", answer.getNode()),
                         RegisterCodec.decode(Bytes.wrap(answer.getRegister().toByteArray())),
                         RegisterCodec.contacts(answer.getContactsList()),
                         (int) HeaderFields.notNegative("the leader's id", answer.getLeader()),

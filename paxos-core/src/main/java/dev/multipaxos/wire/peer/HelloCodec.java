@@ -110,7 +110,7 @@ public final class HelloCodec {
         try {
             greeting = GREETING.parseFrom(bytes.array(), bytes.offset(), bytes.length());
         } catch (InvalidProtocolBufferException e) {
-            throw HeaderFields.invalid("greeting", e);
+            throw HeaderFields.invalid("handshake", e);
         }
         int version = greeting.getVersion();
         if (version < 1) {

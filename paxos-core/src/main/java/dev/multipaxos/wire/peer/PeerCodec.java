@@ -69,8 +69,8 @@ public final class PeerCodec {
     /**
      * Returns the body of an edge message's frame.
      *
-     * @return the commands of an {@link ControlMessage.Forward} or the data of an {@link ControlMessage.SnapshotChunk}, without copying;
-     *     otherwise empty
+     * @return the commands of an {@link ControlMessage.Forward} or the data of an {@link ControlMessage.SnapshotChunk},
+     *     without copying; otherwise empty
      */
     public static Bytes body(ControlMessage controlMessage) {
         if (controlMessage instanceof ControlMessage.Forward forward) {
@@ -81,8 +81,8 @@ public final class PeerCodec {
 
     /**
      * Decodes a frame. The commands of an {@link ControlMessage.Forward} or a value, and the data of an {@link
-     * ControlMessage.SnapshotChunk}, are slices of the frame, not copies. Commands are not checked against the layout of {@link
-     * Commands}.
+     * ControlMessage.SnapshotChunk}, are slices of the frame, not copies. Commands are not checked against the layout
+     * of {@link Commands}.
      *
      * @param frame an untrusted head and body
      * @param receiver called once, after the entire frame has been validated

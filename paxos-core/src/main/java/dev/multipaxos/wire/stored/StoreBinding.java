@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records, in the store of a durable state machine, the data directory and the cluster that the store belongs to. The
- * binding shares an entry with the {@link FeatureLevels}, because earlier versions skip extra fields there but would reject a
- * separate entry.
+ * binding shares an entry with the {@link FeatureLevels}, because earlier versions skip extra fields there but would
+ * reject a separate entry.
  *
  * @param storageId the storage whose journal was applied to the store
  * @param cluster the id of the cluster or hosted group

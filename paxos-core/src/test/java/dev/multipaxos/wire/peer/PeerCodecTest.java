@@ -175,12 +175,12 @@ class PeerCodecTest {
                                 .setPromised(CommonProto.Ballot.newBuilder()
                                         .setRound(-3)
                                         .setNode(1))),
-                "no ballot: round -3, node 1");
+                "invalid ballot: round -3, node 1");
         refused(
                 SchemaTest.envelope()
                         .setHeartbeat(PeerProto.Heartbeat.newBuilder()
                                 .setBallot(CommonProto.Ballot.newBuilder().setRound(3))),
-                "no ballot: round 3, node 0");
+                "invalid ballot: round 3, node 0");
         refused(
                 SchemaTest.envelope()
                         .setAccept(PeerProto.Accept.newBuilder()

@@ -158,7 +158,9 @@ public final class Keyring {
         }
     }
 
-    /** Calls {@link #reloadInBackground} if the poll interval has passed. A file is polled more often than a service. */
+    /**
+     * Calls {@link #reloadInBackground} if the poll interval has passed. A file is polled more often than a service.
+     */
     public void poll() {
         long interval = source instanceof KeyFile ? FILE_POLL_NANOS : SERVICE_POLL_NANOS;
         if (source != null && System.nanoTime() - askedNanos >= interval) {

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * become the next segment, and it is shortened whenever the replacement of a small file would not fit.
  *
  * <p>A full-size reserve has the size of a segment plus {@link #SMALL_BYTES}. Writing that much would delay startup, so
- * startup creates a minimal reserve, and {@link SegmentPreallocator} extends it to full size when the journal grows. Thread-safe.
+ * startup creates a minimal reserve, and {@link SegmentPreallocator} extends it to full size when the journal grows.
+ * Thread-safe.
  */
 public final class DiskReserve implements SpareSpace {
     public static final String FILE = "RESERVE";

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Preallocates the next segment at its full size, so that an fsync need not update the file size. A spare segment is a
  * recycled file that was trimmed or, if there is none, a new file filled with zeros. Spares are prepared in the
- * background, and the storage thread takes them. This class also extends the {@link DiskReserve} to full size. If a spare
- * or the reserve cannot be created, the disk is reported as full, long before the active segment fills up.
+ * background, and the storage thread takes them. This class also extends the {@link DiskReserve} to full size. If a
+ * spare or the reserve cannot be created, the disk is reported as full, long before the active segment fills up.
  */
 public final class SegmentPreallocator {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
@@ -295,8 +295,8 @@ public final class SegmentPreallocator {
 
     /**
      * Recycles the file of a trimmed segment, unless there are enough spares or disk space is low. Its old content
-     * cannot be mistaken for records of another segment ({@link ChainedCrc}). All fsyncs of the file must have succeeded, in
-     * this process: after a failed fsync, new writes to the same offsets may not reach the disk.
+     * cannot be mistaken for records of another segment ({@link ChainedCrc}). All fsyncs of the file must have
+     * succeeded, in this process: after a failed fsync, new writes to the same offsets may not reach the disk.
      * @param trimmed the file's name, which the durable manifest no longer lists
      * @return false if the file still exists under that name and must be deleted
      */

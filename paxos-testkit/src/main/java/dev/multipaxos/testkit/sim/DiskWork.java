@@ -67,7 +67,7 @@ final class DiskWork {
 
     /** Runs a scrub step. Unreadable data is left for the next round. */
     boolean scrub(Work step) {
-        return runTolerating(step, () -> node.note(Step.Kind.NOTE, () -> "cannot read what it scrubs"));
+        return runTolerating(step, () -> node.note(Step.Kind.NOTE, () -> "fails to read during a scrub"));
     }
 
     /**

@@ -92,7 +92,7 @@ final class DurableFacts {
     void checkInstalled(long slot) {
         check(
                 slot <= installed || snapshots.covers(slot),
-                () -> "durable before said: node " + node + " writes that a snapshot of slot " + slot
+                () -> "durable before sent: node " + node + " writes that a snapshot of slot " + slot
                         + " is installed; snapshot on disk: " + snapshots);
     }
 
@@ -236,7 +236,7 @@ final class DurableFacts {
     void promise(Ballot ballot) {
         check(
                 !ballot.isBelow(promised),
-                () -> "promises only rise: the disk of node " + node + " has " + ballot + " after " + promised);
+                () -> "promises never decrease: the disk of node " + node + " has " + ballot + " after " + promised);
         promised = ballot;
     }
 

@@ -161,14 +161,14 @@ final class ImpostorFaults {
     }
 
     private void replace(SimulatedNode node, Impostor impostor, SimulatedDisk disk) {
-        simulation.observer().world(() -> "node " + node.id() + " comes back: " + impostor);
+        simulation.observer().world(() -> "node " + node.id() + " returns: " + impostor);
         simulation.crash(node, true);
         node.becomes(impostor, disk);
         simulation.restartLater(node);
     }
 
     private void beside(SimulatedNode node, Impostor impostor, SimulatedDisk disk, SplittableRandom random) {
-        simulation.observer().world(() -> "another node " + node.id() + " comes: " + impostor);
+        simulation.observer().world(() -> "a second node " + node.id() + " starts: " + impostor);
         SimulatedNode twin = node.twin(random.split());
         twin.becomes(impostor, disk);
         twins.add(twin);

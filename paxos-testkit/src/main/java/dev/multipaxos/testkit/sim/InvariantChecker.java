@@ -327,18 +327,18 @@ final class InvariantChecker {
             check(
                     holds.upTo() <= Math.max(facts.chosenUpTo(), facts.trimmedUpTo()) // trimmed slots are chosen too
                             || facts.snapshots().covers(holds.upTo()),
-                    () -> "durable before said: node " + facts.node() + " sends " + message
+                    () -> "durable before sent: node " + facts.node() + " sends " + message
                             + ", but its disk records slots as chosen only up to " + facts.chosenUpTo());
             long missing = facts.firstMissing(holds.upTo());
             check(
                     missing == 0,
-                    () -> "durable before said: node " + facts.node() + " sends " + message
+                    () -> "durable before sent: node " + facts.node() + " sends " + message
                             + ", but its disk has no value for slot " + missing + "; snapshot on disk: "
                             + facts.snapshots());
             long done = executedBy.getOrDefault(facts.node(), 0L);
             check(
                     holds.upTo() <= done,
-                    () -> "executed before said: node " + facts.node() + " sends " + message
+                    () -> "executed before reported: node " + facts.node() + " sends " + message
                             + ", but has executed only up to slot " + done);
         }
     }
@@ -433,7 +433,7 @@ final class InvariantChecker {
     private static void checkPromised(DurableFacts facts, Ballot ballot, Message message) {
         check(
                 !facts.promised().isBelow(ballot),
-                () -> "durable before said: node " + facts.node() + " sends " + message + ", but its disk has promised "
+                () -> "durable before sent: node " + facts.node() + " sends " + message + ", but its disk has promised "
                         + facts.promised());
     }
 
@@ -441,7 +441,7 @@ final class InvariantChecker {
         Proposal proposal = slot(slot).at(ballot);
         check(
                 proposal != null && (proposal.votes & 1L << node) != 0,
-                () -> "durable before said: node " + node + " sends " + message
+                () -> "durable before sent: node " + node + " sends " + message
                         + ", but its disk has no such vote for slot " + slot);
     }
 
@@ -469,7 +469,7 @@ final class InvariantChecker {
             check(
                     // a later vote is irrelevant to this promise
                     !vote.isBelow(promise.ballot()) || reportedAt.equals(vote),
-                    () -> "a promise tells every vote: node " + facts.node() + " promises " + promise.ballot()
+                    () -> "a promise reports every vote: node " + facts.node() + " promises " + promise.ballot()
                             + " and reports for slot " + untrue + " a vote at " + reportedAt
                             + ", but its disk has a vote at " + vote);
         }

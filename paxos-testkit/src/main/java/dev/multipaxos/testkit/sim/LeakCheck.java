@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects leaks in an idle node: calls that never complete, bytes that are never released, and entries for departed
  * peers or clients. It walks the node's object graph by reflection. Every counter and collection must be zero or empty
- * in at least one scan. {@link LeakCheckExclusions} lists the exceptions, so a new field must be either released or explained
- * there.
+ * in at least one scan. {@link LeakCheckExclusions} lists the exceptions, so a new field must be either released or
+ * explained there.
  */
 final class LeakCheck {
 

@@ -127,8 +127,8 @@ final class Load<C, R extends @Nullable Object> {
     // ---- the state machine
 
     /**
-     * {@return a state machine for these commands, for a node's next incarnation} {@code mayHaveStore} specifies whether it
-     * may have its own store.
+     * {@return a state machine for these commands, for a node's next incarnation} {@code mayHaveStore} specifies
+     * whether it may have its own store.
      */
     CheckedMachine<C, R> machine(int node, SplittableRandom checks, boolean mayHaveStore) {
         int life = lives.merge(node, 1, Integer::sum);
@@ -154,8 +154,8 @@ final class Load<C, R extends @Nullable Object> {
     // ---- final checks
 
     /**
-     * Checks the clients' history against the log order. If {@code withoutLog} is set, also searches for a linearization
-     * without using the log.
+     * Checks the clients' history against the log order. If {@code withoutLog} is set, also searches for a
+     * linearization without using the log.
      *
      * @throws AssertionError if the log order does not explain the history, or the search proves that no order does
      */

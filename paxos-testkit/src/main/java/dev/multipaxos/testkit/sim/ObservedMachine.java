@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one incarnation of a node. It reports each execution to the {@link InvariantChecker} and hashes all
- * results of the state machine and the session table.
+ * The state machine of one incarnation of a node. It reports each execution to the {@link InvariantChecker} and hashes
+ * all results of the state machine and the session table.
  */
 final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
 

@@ -10,8 +10,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes every snapshot to the {@link InvariantChecker} before it becomes durable, and checks that reads return the bytes that
- * were written.
+ * Passes every snapshot to the {@link InvariantChecker} before it becomes durable, and checks that reads return the
+ * bytes that were written.
  */
 final class ObservedSnapshots implements SnapshotStore {
 

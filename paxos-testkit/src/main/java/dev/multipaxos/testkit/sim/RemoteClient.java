@@ -255,7 +255,7 @@ final class RemoteClient {
             throw new AssertionError("codec: a member's response to a client cannot be decoded", e);
         }
         if (message instanceof ClientMessage.Results results) {
-            simulation.observer().at(server.id(), Step.Kind.CALL, () -> "tells client " + name + ": " + results);
+            simulation.observer().at(server.id(), Step.Kind.CALL, () -> "responds to client " + name + ": " + results);
             results.results().forEach(this::onResult);
         } else if (message instanceof ClientMessage.QueryResult result) {
             onQueryResult(result);

@@ -138,7 +138,7 @@ final class SimulatedJobs {
         if (!isOver() && !writing && node.hasRecords()) {
             idleTicks = 0;
             writing = true;
-            owner.note(Step.Kind.FORCE, () -> "writes and forces records");
+            owner.note(Step.Kind.FORCE, () -> "writes records and starts an fsync");
             if (owner.work().onDisk(() -> node.write())) {
                 boolean slow = swarm.has(Fault.SLOW_DISK) && !simulation.isCalm() && random.nextInt(8) == 0;
                 if (slow) {
@@ -153,7 +153,7 @@ final class SimulatedJobs {
     private void sync() {
         if (owner.work().onDisk(() -> node.sync())) {
             writing = false;
-            owner.note(Step.Kind.FORCED, () -> "has forced them");
+            owner.note(Step.Kind.FORCED, () -> "completes the fsync");
             mailArrived();
             write();
         }
@@ -224,7 +224,7 @@ final class SimulatedJobs {
     private void askForSnapshot() {
         node.snapshot().whenComplete((slot, failure) -> {
             if (failure == null && !facts.snapshots().reaches(slot)) {
-                simulation.found(new AssertionError("durable before said: node " + owner.id()
+                simulation.found(new AssertionError("durable before sent: node " + owner.id()
                         + " reports a snapshot of slot " + slot + "; snapshot on disk: " + facts.snapshots()));
             }
         });

@@ -24,7 +24,7 @@ final class SimulatedListener implements NodeListener {
 
     @Override
     public void diskSpaceChanged(DiskSpace space) {
-        node.note(Step.Kind.NOTE, () -> "has room on its disk: " + space.level());
+        node.note(Step.Kind.NOTE, () -> "reports disk space level " + space.level());
         if (space.isFull()) {
             observer.hit(Situation.NO_VALUES_ON_FULL_DISK);
         } else if (full) {
@@ -46,7 +46,7 @@ final class SimulatedListener implements NodeListener {
 
     @Override
     public void versionChanged(int version) {
-        node.note(Step.Kind.NOTE, () -> "hears that every member runs version " + version);
+        node.note(Step.Kind.NOTE, () -> "learns that every member runs version " + version);
     }
 
     @Override
@@ -63,7 +63,7 @@ final class SimulatedListener implements NodeListener {
         Role role = node.replica().role();
         node.isInstalled();
         observer.installed(node.id(), role);
-        node.note(Step.Kind.NOTE, () -> "is set to a member's snapshot of slot " + slot + ", as " + role);
+        node.note(Step.Kind.NOTE, () -> "installs a member's snapshot of slot " + slot + ", as " + role);
     }
 
     @Override
@@ -74,7 +74,7 @@ final class SimulatedListener implements NodeListener {
 
     @Override
     public void snapshotTransferStarted(SnapshotTransfer transfer) {
-        node.note(Step.Kind.NOTE, () -> "begins with " + transfer);
+        node.note(Step.Kind.NOTE, () -> "starts " + transfer);
         if (transfer.to() == node.id()) {
             if (left != 0 && left != transfer.from()) {
                 observer.hit(Situation.PROVIDER_CHANGED);
@@ -87,7 +87,7 @@ final class SimulatedListener implements NodeListener {
 
     @Override
     public void snapshotTransferEnded(SnapshotTransfer transfer, boolean whole) {
-        node.note(Step.Kind.NOTE, () -> (whole ? "is done with " : "gives up ") + transfer);
+        node.note(Step.Kind.NOTE, () -> (whole ? "completes " : "abandons ") + transfer);
         if (transfer.to() != node.id()) {
             sent.remove(transfer.to());
             return;

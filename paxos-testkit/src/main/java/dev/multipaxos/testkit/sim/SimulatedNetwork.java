@@ -334,11 +334,11 @@ final class SimulatedNetwork {
         } else if (cut[from][to]) {
             lost(flight.number, from, to, flight.message, "cut");
         } else if (crc(flight.frame) != flight.crc) {
-            lost(flight.number, from, to, flight.message, "bytes have changed");
+            lost(flight.number, from, to, flight.message, "corrupted in transit");
             decodeGarbage(to, flight.frame);
         } else if (!receiver.isUp()) {
             simulation.observer().hit(Situation.MESSAGE_TO_NOBODY);
-            lost(flight.number, from, to, flight.message, "nobody is there");
+            lost(flight.number, from, to, flight.message, "the receiver is down");
         } else if (admitted[from][to] != receiver.life()) {
             lost(flight.number, from, to, flight.message, "not connected");
         } else {
@@ -405,16 +405,16 @@ final class SimulatedNetwork {
             PeerCodec.decode(frame, new PeerFrames() {
                 @Override
                 public void onMessage(Envelope envelope, Message message) {
-                    note(to, "the codec would have taken the bytes for " + message);
+                    note(to, "the codec would have decoded the bytes as " + message);
                 }
 
                 @Override
                 public void onEdge(Envelope envelope, ControlMessage controlMessage) {
-                    note(to, "the codec would have taken the bytes for " + controlMessage);
+                    note(to, "the codec would have decoded the bytes as " + controlMessage);
                 }
             });
         } catch (WireException e) {
-            note(to, "the codec refuses the bytes: " + e.getMessage());
+            note(to, "the codec rejects the bytes: " + e.getMessage());
         }
     }
 

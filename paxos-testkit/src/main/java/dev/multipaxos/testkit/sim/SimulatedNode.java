@@ -168,7 +168,7 @@ final class SimulatedNode {
 
     void pauseUntil(long time) {
         if (isUp() && time > simulation.now()) {
-            note(Step.Kind.PAUSE, () -> "stands still until " + time + " µs");
+            note(Step.Kind.PAUSE, () -> "is paused until " + time + " µs");
         }
         pausedUntil = time;
         latestPauseEnd = Math.max(latestPauseEnd, time);
@@ -394,7 +394,7 @@ final class SimulatedNode {
             disk.release();
             machine().gone(true, false);
             observer.down(id, true, false);
-            note(Step.Kind.STOP, () -> "stops in good order");
+            note(Step.Kind.STOP, () -> "stops gracefully");
             forget();
         }
     }
@@ -405,7 +405,7 @@ final class SimulatedNode {
         try {
             node().sync();
         } catch (StorageException e) {
-            note(Step.Kind.NOTE, () -> "in the middle of a force: " + e);
+            note(Step.Kind.NOTE, () -> "during an fsync: " + e);
         }
     }
 

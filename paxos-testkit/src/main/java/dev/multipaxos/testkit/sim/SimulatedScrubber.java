@@ -25,7 +25,7 @@ final class SimulatedScrubber {
         boolean more = files.scrubStep();
         if (!more) {
             if (foundBefore && !found) {
-                node.note(Step.Kind.NOTE, () -> "finds nothing damaged any more");
+                node.note(Step.Kind.NOTE, () -> "finds no more corruption");
                 node.observer().hit(Situation.DAMAGE_REPAIRED);
             }
             foundBefore = found;
@@ -41,7 +41,7 @@ final class SimulatedScrubber {
                 disk.isDamaged() || disk.hasFailedToRead(),
                 () -> "recovery: the scrubber of node " + node.id() + " reports corruption, but none was injected: "
                         + where);
-        node.note(Step.Kind.NOTE, () -> "finds damage: " + where);
+        node.note(Step.Kind.NOTE, () -> "finds corruption: " + where);
         found = true;
         if (disk.isDamaged()) {
             disk.markDetected();

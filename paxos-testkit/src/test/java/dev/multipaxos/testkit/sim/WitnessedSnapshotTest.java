@@ -44,7 +44,7 @@ class WitnessedSnapshotTest {
 
         assertThatThrownBy(() -> appendInstalled(storage))
                 .isInstanceOf(AssertionError.class)
-                .hasMessageStartingWith("durable before said: node 1 writes that a snapshot of slot 5 is installed")
+                .hasMessageStartingWith("durable before sent: node 1 writes that a snapshot of slot 5 is installed")
                 .hasMessageEndingWith("none");
     }
 
@@ -82,7 +82,7 @@ class WitnessedSnapshotTest {
         if (facts.keptUnsynced() > 0) {
             appendInstalled(restarted); // The record is appended again, as before a truncation.
         } else {
-            assertThatThrownBy(() -> appendInstalled(restarted)).hasMessageStartingWith("durable before said");
+            assertThatThrownBy(() -> appendInstalled(restarted)).hasMessageStartingWith("durable before sent");
         }
         return facts.keptUnsynced();
     }

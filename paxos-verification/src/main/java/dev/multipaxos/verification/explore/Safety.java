@@ -55,7 +55,7 @@ final class Safety {
                     && vote.ballot().isBelow(promise.ballot()); // a vote at the ballot itself came after the promise
             check(
                     !asked || promise.entries().stream().anyMatch(reported -> reported.slot() == vote.slot()),
-                    () -> "a promise tells every vote: node " + node + " sends " + promise + ", but its disk holds "
+                    () -> "a promise reports every vote: node " + node + " sends " + promise + ", but its disk holds "
                             + disk);
         }
     }
@@ -70,7 +70,7 @@ final class Safety {
     }
 
     private static String notDurable(int node, Message message, Durable disk) {
-        return "durable before said: node " + node + " sends " + message + ", but its disk holds " + disk;
+        return "durable before sent: node " + node + " sends " + message + ", but its disk holds " + disk;
     }
 
     /** Checks that the promised ballot and the chosen prefix on disk never decrease, even across restarts. */
@@ -79,7 +79,8 @@ final class Safety {
         Durable is = after.disk().durable();
         check(
                 !is.promised().isBelow(was.promised()) && is.chosenUpTo() >= was.chosenUpTo(),
-                () -> "promises only rise: the disk of node " + before.node() + " changed from " + was + " to " + is);
+                () -> "promises never decrease: the disk of node " + before.node() + " changed from " + was + " to "
+                        + is);
     }
 
     /** Checks validity: a value must be a no-op, a membership change, or a client's proposal for this same slot. */

@@ -10,15 +10,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * How a planted bug was caught: a row of the record that the everyday build replays. The record is a page, so that people can read
- * it, too.
+ * Records how a planted bug was caught, as one row of the file that {@link PlantedBugsTest} replays. The file is a
+ * Markdown page, so that it also serves as documentation.
  *
- * @param name the bug
- * @param check how the message begins of the check that caught it with the first of the seeds
- * @param seeds the first two seeds that caught it
- * @param tried how many seeds were run until then
- * @param events how many events each seed got
- * @param seconds how much processor time that took
+ * @param name the name of the bug
+ * @param check the start of the message of the check that caught the bug with the first seed
+ * @param seeds the first two seeds that caught the bug
+ * @param tried the number of seeds that were run to find those two
+ * @param events the number of events per seed
+ * @param seconds the CPU time of the search
  */
 record Catch(String name, String check, List<Long> seeds, long tried, long events, double seconds) {
 
@@ -44,14 +44,14 @@ record Catch(String name, String check, List<Long> seeds, long tried, long event
             |---|---|---|
             """;
 
-    /** {@return the part of a message that names the check: up to a colon, or up to what differs from seed to seed} */
+    /** {@return the part of a message that names the check} It ends before the first colon or digit. */
     static String check(String found) {
         String thrown = "dev.multipaxos.core.";
         String message = found.startsWith(thrown) ? found.substring(thrown.length()) : found;
         return message.split("[:0-9]", 2)[0].strip();
     }
 
-    /** {@return what was recorded, by name} */
+    /** {@return the recorded catches, by bug name} */
     static Map<String, Catch> recorded() {
         try (InputStream in = Catch.class.getResourceAsStream("/" + RECORD)) {
             return in == null ? Map.of() : parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
@@ -60,7 +60,7 @@ record Catch(String name, String check, List<Long> seeds, long tried, long event
         }
     }
 
-    /** {@return the bugs that were caught, as a record says, by name} */
+    /** {@return the catches that a page lists, by bug name} */
     static Map<String, Catch> parse(String page) {
         Map<String, Catch> catches = new TreeMap<>();
         page.lines()
@@ -72,7 +72,7 @@ record Catch(String name, String check, List<Long> seeds, long tried, long event
     }
 
     private static Catch row(String line) {
-        String[] cells = line.split(" *\\| *", -1); // the first is empty
+        String[] cells = line.split(" *\\| *", -1); // The first cell is empty.
         String[] seeds = cells[4].split(", ", -1);
         return new Catch(
                 cells[1].replace("`", ""),
@@ -84,10 +84,10 @@ record Catch(String name, String check, List<Long> seeds, long tried, long event
     }
 
     /**
-     * Writes the record: the bugs that must be caught, without those that were not, and the pending ones.
+     * Formats the record. It lists the bugs that were caught, and then the pending ones.
      *
-     * @param catches by name
-     * @return the whole page
+     * @param catches the catches, by bug name
+     * @return the complete page
      */
     static String print(Map<String, Catch> catches) {
         StringBuilder page = new StringBuilder(HEAD);

@@ -9,46 +9,46 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bug inside the library: one of its source files with some text of it replaced. The file is compiled in memory, and the
- * whole library is loaded once more with it, so the library needs no hooks.
+ * A bug that is planted by replacing text in one of the library's source files. The file is compiled in memory and the
+ * whole library is loaded again with it, so the library needs no test hooks.
  *
- * @param name how it is called, in capitals
- * @param breaks what it does, in a sentence
- * @param file the source file, from the directory that holds the modules
- * @param original what is replaced; it stands in the file exactly once
- * @param replacement what stands there instead
- * @param test which test must find it; empty if the simulation must
- * @param pending why nothing can find it yet; empty if something must
+ * @param name the name of the bug, in capitals
+ * @param breaks a sentence that describes the bug's effect
+ * @param file the source file, relative to the project's root
+ * @param original the text to replace, which must occur exactly once in the file
+ * @param replacement the text to insert instead
+ * @param test the test that must catch the bug; empty if the simulator must catch it
+ * @param pending the reason why the bug cannot be caught yet; empty if it must be caught
  */
 record Mutant(String name, String breaks, String file, String original, String replacement, String test, String pending)
         implements Plant {
 
-    /** One in {@code dev.multipaxos.core}. */
+    /** Creates a bug in {@code dev.multipaxos.core}. */
     static Mutant core(String type, String name, String breaks, String original, String replacement) {
         return in("paxos-core/src/main/java/dev/multipaxos/core/", type, name, breaks, original, replacement);
     }
 
-    /** One in {@code dev.multipaxos.runtime}. */
+    /** Creates a bug in {@code dev.multipaxos.runtime}. */
     static Mutant runtime(String type, String name, String breaks, String original, String replacement) {
         return in("paxos-core/src/main/java/dev/multipaxos/runtime/", type, name, breaks, original, replacement);
     }
 
-    /** One in {@code dev.multipaxos.session}. */
+    /** Creates a bug in {@code dev.multipaxos.session}. */
     static Mutant session(String type, String name, String breaks, String original, String replacement) {
         return in("paxos-core/src/main/java/dev/multipaxos/session/", type, name, breaks, original, replacement);
     }
 
-    /** One in {@code dev.multipaxos.wire}. */
+    /** Creates a bug in {@code dev.multipaxos.wire}. */
     static Mutant wire(String type, String name, String breaks, String original, String replacement) {
         return in("paxos-core/src/main/java/dev/multipaxos/wire/", type, name, breaks, original, replacement);
     }
 
-    /** One in {@code dev.multipaxos.storage}. */
+    /** Creates a bug in {@code dev.multipaxos.storage}. */
     static Mutant storage(String type, String name, String breaks, String original, String replacement) {
         return in("paxos-storage/src/main/java/dev/multipaxos/storage/", type, name, breaks, original, replacement);
     }
 
-    /** One in {@code dev.multipaxos.transport.netty}. */
+    /** Creates a bug in {@code dev.multipaxos.transport.netty}. */
     static Mutant netty(String type, String name, String breaks, String original, String replacement) {
         return in(
                 "paxos-transport-netty/src/main/java/dev/multipaxos/transport/netty/",
@@ -59,7 +59,7 @@ record Mutant(String name, String breaks, String file, String original, String r
                 replacement);
     }
 
-    /** One in {@code dev.multipaxos.ranges}. */
+    /** Creates a bug in {@code dev.multipaxos.ranges}. */
     static Mutant ranges(String type, String name, String breaks, String original, String replacement) {
         return in("paxos-ranges/src/main/java/dev/multipaxos/ranges/", type, name, breaks, original, replacement);
     }
@@ -70,18 +70,18 @@ record Mutant(String name, String breaks, String file, String original, String r
     }
 
     /**
-     * {@return this one, to be found by a test and not by the simulation}
+     * {@return a copy of this bug that a test must catch instead of the simulator}
      *
-     * @param method the test: its class, from {@code dev.multipaxos} on, and its method
+     * @param method the test's class, relative to {@code dev.multipaxos}, and its method
      */
     Mutant foundBy(String method) {
         return new Mutant(name, breaks, file, original, replacement, method, pending);
     }
 
     /**
-     * {@return this one, not to be found yet}
+     * {@return a copy of this bug that need not be caught yet}
      *
-     * @param why what is missing
+     * @param why the check or fault that is missing
      */
     Mutant pendingAs(String why) {
         return new Mutant(name, breaks, file, original, replacement, test, why);
@@ -93,12 +93,12 @@ record Mutant(String name, String breaks, String file, String original, String r
         return test.isEmpty() ? loader.seeds(events) : loader.test(test);
     }
 
-    /** {@return the classes with the bug in them, by name} */
+    /** {@return the classes that contain the bug, by name} */
     Map<String, byte[]> compiled() {
         return MutantCompiler.compile(Path.of(file).getFileName().toString(), source());
     }
 
-    /** {@return the source with the bug in it} */
+    /** {@return the source text with the bug planted} */
     String source() {
         Path path = sources().resolve(file);
         try {
@@ -114,7 +114,7 @@ record Mutant(String name, String breaks, String file, String original, String r
         }
     }
 
-    /** Where the modules' directories are: beside that of this one, which Maven names. */
+    /** Returns the project's root, which is the parent of the module directory that Maven passes as {@code basedir}. */
     static Path sources() {
         String module = System.getProperty("basedir");
         if (module == null || !Files.isDirectory(Path.of(module, "src", "test", "java"))) {

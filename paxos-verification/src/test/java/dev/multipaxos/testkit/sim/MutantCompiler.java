@@ -24,15 +24,9 @@ import org.jspecify.annotations.Nullable;
 /** Compiles one source file in memory, against the classes that are running. */
 final class MutantCompiler {
 
-    static {
-        // tests run inside the library's module, which has no use for a compiler
-        Module own = MutantCompiler.class.getModule();
-        ModuleLayer.boot().findModule("java.compiler").ifPresent(own::addReads);
-    }
-
     private MutantCompiler() {}
 
-    /** Shared: most of the time goes into looking at the class path. */
+    /** The compiler is shared, because most of its time goes into scanning the class path. */
     private static final class Shared {
         static final JavaCompiler COMPILER = compiler();
         static final StandardJavaFileManager FILES =
@@ -48,11 +42,11 @@ final class MutantCompiler {
     }
 
     /**
-     * Compiles.
+     * Compiles a source file.
      *
      * @param name the name of the file
-     * @param source what it holds
-     * @return its classes, by name
+     * @param source the text of the file
+     * @return the compiled classes, by name
      */
     static synchronized Map<String, byte[]> compile(String name, String source) {
         StringWriter complaints = new StringWriter();
@@ -68,7 +62,7 @@ final class MutantCompiler {
         }
     }
 
-    /** Modules or not: for the compiler everything is on the class path. */
+    /** Returns the class path and the module path as one class path. */
     private static String classPath() {
         return Stream.of("java.class.path", "jdk.module.path")
                 .map(property -> System.getProperty(property, ""))
@@ -118,7 +112,7 @@ final class MutantCompiler {
 
         @Override
         public void close() {
-            // the file manager below is shared
+            // The underlying file manager is shared, so it stays open.
         }
     }
 }

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Loads the library and its simulator once more, with some classes changed; everything else comes from its parent. */
+/** Loads the library and the simulator again, with some classes replaced. The parent loads all other classes. */
 final class MutantLoader extends ClassLoader {
 
     private static final String OURS = "dev.multipaxos.";
@@ -24,8 +24,8 @@ final class MutantLoader extends ClassLoader {
         this.changed = changed;
     }
 
-    /** {@return runs seeds of the simulation that this loads} */
-    @SuppressWarnings("unchecked") // the platform's type, whoever loaded the class
+    /** {@return a function that runs one seed of the simulator in this loader} */
+    @SuppressWarnings("unchecked") // LongFunction is the same class in every loader.
     LongFunction<@Nullable String> seeds(long events) {
         try {
             return (LongFunction<@Nullable String>) loadClass(SeedRun.class.getName())
@@ -37,9 +37,9 @@ final class MutantLoader extends ClassLoader {
     }
 
     /**
-     * {@return runs one test, which may be of another module}
+     * {@return a function that runs one test, which may belong to another module}
      *
-     * @param test its class, from {@code dev.multipaxos} on, and its method
+     * @param test the test's class, relative to {@code dev.multipaxos}, and its method
      */
     LongFunction<@Nullable String> test(String test) {
         int dot = test.lastIndexOf('.');
@@ -59,7 +59,7 @@ final class MutantLoader extends ClassLoader {
             Class<?> loaded = findLoadedClass(name);
             if (loaded == null) {
                 byte[] bytes = bytes(name);
-                // It says where its classes are from, as every program's loader does: members compare that.
+                // Members compare the code source of their classes, so it must be set.
                 loaded = defineClass(name, bytes, 0, bytes.length, MutantLoader.class.getProtectionDomain());
             }
             return loaded;
@@ -79,7 +79,7 @@ final class MutantLoader extends ClassLoader {
         }
     }
 
-    /** Of the modules below, whose tests are on no class path. */
+    /** Reads a test class of another module, which is not on the class path. */
     private static byte[] ofTests(String name, String file) throws ClassNotFoundException, IOException {
         for (String module : MODULES) {
             Path path =

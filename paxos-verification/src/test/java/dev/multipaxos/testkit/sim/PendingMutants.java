@@ -7,8 +7,8 @@ import java.util.List;
 
 /** Bugs that the simulation cannot detect yet, each with the reason. */
 final class PendingMutants {
-    private static final String TURNS = "in the simulation every message has a turn of its own, and so every vote";
-    private static final String REDUNDANT = "what the checksum no longer covers here, the rest of it still tells";
+    private static final String TURNS = "the simulator handles each message, and so each vote, in a separate turn";
+    private static final String REDUNDANT = "the remaining inputs of the checksum still detect the corruption";
 
     private PendingMutants() {}
 

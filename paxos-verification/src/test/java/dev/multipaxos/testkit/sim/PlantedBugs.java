@@ -18,33 +18,29 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command {@code bin/planted-bugs}: plants each bug, and runs seed after seed from the first until two have caught it. A bug is one thread's; times are its processor time, whatever else the machine has to do.
+ * Implements {@code bin/planted-bugs}. It plants each bug and runs consecutive seeds until two of them have caught it.
+ * Each search runs on one thread and reports that thread's CPU time, so other load does not affect the figures.
  */
 public final class PlantedBugs {
 
     static final long EVENTS = 5_000;
 
     private static final long NANOS_MAX = 60_000_000_000L;
-    private static final long SAY_NANOS = 10_000_000_000L;
-    private static final long STILL_MILLIS_MAX = 120_000; // of real time: a bug may loop within one event
+    private static final long REPORT_NANOS = 10_000_000_000L;
+    // This is wall-clock time, because a bug may loop forever within one event.
+    private static final long STILL_MILLIS_MAX = 120_000;
     private static final String USAGE = """
-            planted-bugs: plants each known bug in turn, and runs seed after seed until two of them have caught it.
+            planted-bugs: plants each known bug, and runs consecutive seeds until two of them have caught it.
 
-              --record      writes down which seeds did, for PlantedBugsTest, in paxos-verification/src/test/resources/planted-bugs.md
-              NAME …        only these bugs, those that are pending too; what is recorded of the others stays
+              --record      save the seeds for PlantedBugsTest in paxos-verification/src/test/resources/planted-bugs.md
+              NAME …        plant only these bugs, which may be pending ones; the records of the others are kept
 
-            Ends with 0 if all were caught, each within 60 s, with 1 if one survived or could not be planted, with 2 if it was
-            asked wrongly.
+            Exit codes: 0 if every bug was caught within 60 s, 1 if a bug survived or could not be planted, 2 if the
+            command line is wrong.
             """;
     private static final String ROW = "%-36s %5s %7s  %s%n";
 
-    static {
-        // tests run inside the library's module, which has no use for this
-        Module own = PlantedBugs.class.getModule();
-        ModuleLayer.boot().findModule("java.management").ifPresent(own::addReads);
-    }
-
-    /** What a search came to; {@code caught} is null if the bug survived, and then it says why. */
+    /** The result of a search. If the bug survived, {@code caught} is null and {@code otherwise} gives the reason. */
     private record Searched(Plant bug, @Nullable Catch caught, String otherwise, long tried, double seconds) {}
 
     private final PrintStream out;
@@ -56,7 +52,7 @@ public final class PlantedBugs {
     /**
      * Runs the command.
      *
-     * @param arguments as the usage says
+     * @param arguments the arguments that {@code --help} describes
      */
     public static void main(String[] arguments) {
         System.exit(run(List.of(arguments), System.out, System.err));
@@ -107,7 +103,7 @@ public final class PlantedBugs {
         }
         long caught = all.stream().filter(searched -> searched.caught() != null).count();
         if (records) {
-            // Of those that survived nothing is recorded, so PlantedBugsTest fails until they are dealt with.
+            // A bug that survived is not recorded, so PlantedBugsTest fails until it is caught.
             record(all);
         }
         out.println(
@@ -115,7 +111,7 @@ public final class PlantedBugs {
         return caught == all.size() ? 0 : 1;
     }
 
-    /** Searches in a thread of its own. Nothing can stop one that loops within an event: it is left behind. */
+    /** Searches on a separate thread. A thread that loops within one event cannot be stopped, so it is abandoned. */
     private Searched guarded(Plant bug) {
         Search search = new Search(bug);
         Thread thread = new Thread(search, bug.name());
@@ -125,7 +121,7 @@ public final class PlantedBugs {
             long seen = -1;
             do {
                 if (seen == search.seed) {
-                    return new Searched(bug, null, "STANDS STILL within an event of seed " + seen, seen, 0);
+                    return new Searched(bug, null, "HANGS within an event of seed " + seen, seen, 0);
                 }
                 seen = search.seed;
                 thread.join(STILL_MILLIS_MAX);
@@ -139,7 +135,7 @@ public final class PlantedBugs {
     /** Runs the seeds of one bug. */
     private final class Search implements Runnable {
         private final Plant bug;
-        private volatile long seed; // the one that runs; 0: the bug is being planted
+        private volatile long seed; // The current seed, or 0 while the bug is being planted.
         private volatile Searched result;
 
         Search(Plant bug) {
@@ -160,7 +156,7 @@ public final class PlantedBugs {
         }
 
         private Searched search(LongFunction<@Nullable String> planted) {
-            long said = 0;
+            long reported = 0;
             long tried = 0;
             List<Long> seeds = new ArrayList<>();
             String check = "";
@@ -171,8 +167,8 @@ public final class PlantedBugs {
                     seeds.add(tried);
                     check = seeds.size() == 1 ? Catch.check(found) : check;
                 }
-                if (nanos() - said > SAY_NANOS) {
-                    said = nanos();
+                if (nanos() - reported > REPORT_NANOS) {
+                    reported = nanos();
                     out.println("  " + bug.name() + ": " + tried + " seeds so far, caught by " + seeds);
                 }
             }
@@ -183,12 +179,10 @@ public final class PlantedBugs {
         }
     }
 
-    /** The thread's own time since it began. */
+    /** Returns the CPU time of the current thread. */
     private static long nanos() {
         return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     }
-
-    // ---- the record ----
 
     private void record(List<Searched> all) {
         Path file = Mutant.sources()

@@ -217,7 +217,7 @@ final class RuntimeMutants {
                         "CLIENTS_READ_WHAT_IS_THERE",
                         "a client's linearizable query is served as a local read",
                         "reads.add(query.terms().guarantee(), read);",
-                        "reads.add(dev.multipaxos.wire.ReadTerms.Guarantee.LOCAL, read);"),
+                        "reads.add(dev.multipaxos.wire.client.ReadTerms.Guarantee.LOCAL, read);"),
                 runtime(
                         "calls/PendingReads",
                         "READ_BEFORE_EXECUTED",

@@ -144,7 +144,7 @@ final class SnapshotMutants {
                                         + " need next",
                                 "lowestNeeded.applyAsLong(held) - 1)",
                                 "Long.MAX_VALUE)")
-                        .pendingAs("who lacks what follows its snapshot gets another one: no check counts how often"),
+                        .pendingAs("the receiver then gets another snapshot, and no check counts the transfers"),
                 storage(
                                 "journal/Trimmer",
                                 "TRIM_NOT_IN_THE_MANIFEST",

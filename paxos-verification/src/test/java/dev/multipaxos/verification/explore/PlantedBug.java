@@ -37,7 +37,7 @@ enum PlantedBug {
     }),
     /** A restarted node forgets its promise, except for the ballots of its votes. */
     PROMISE_FORGOTTEN(
-            "promises only rise",
+            "promises never decrease",
             6,
             starts(disk -> new Durable(
                     disk.entries().stream().map(Entry::ballot).reduce(Ballot.ZERO, Ballot::max),

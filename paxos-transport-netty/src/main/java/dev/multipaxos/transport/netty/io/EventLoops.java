@@ -54,8 +54,8 @@ public final class EventLoops implements AutoCloseable {
 
     /**
      * Creates the event loops without starting a thread.
-     * @param logLevel the level at which to log the socket implementation, which matters to a member's operator but not to
-     *     a client's
+     * @param logLevel the level at which to log the socket implementation, which matters to a member's operator but not
+     *     to a client's
      */
     // Uses the event loop groups of Netty 4.1. In 4.2 they are deprecated, but run the same loop as their replacement.
     @SuppressWarnings("deprecation")

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's connections, one to each host. While there are none, a discovery connection ({@code discoveryLink}) tries the seed
- * addresses, and becomes the connection to the first host that responds. Owned by one event loop.
+ * A client's connections, one to each host. While there are none, a discovery connection ({@code discoveryLink}) tries
+ * the seed addresses, and becomes the connection to the first host that responds. Owned by one event loop.
  */
 final class HostLinks {
 
