@@ -46,7 +46,7 @@ class BackupCommandsTest {
             assertThat(result.out()).startsWith(file + ": the state up to slot ");
             assertThat(paxos("backup", "--at", cluster.address(2), "--to", path(file))
                             .err())
-                    .contains("is there already");
+                    .contains("already exists");
             cluster.node(1).propose(2L, Duration.ofSeconds(60)).join();
         }
 

@@ -126,7 +126,7 @@ class ConnectionTest {
         CommandOutput result =
                 paxos("members", "--config", directory.resolve("nowhere").toString());
         assertThat(result.code()).isEqualTo(2);
-        assertThat(result.err()).contains("cannot be read: there is no ", "nowhere");
+        assertThat(result.err()).contains("cannot be read: no such file or directory: ", "nowhere");
     }
 
     @Test

@@ -34,7 +34,7 @@ class EncryptedDirectoryTest {
         }
         String place = directory.toString();
 
-        assertThat(paxos("verify", place).out()).startsWith("whole: ").contains(" 1 records");
+        assertThat(paxos("verify", place).out()).startsWith("intact: ").contains(" 1 records");
         assertThat(paxos("inspect", place).out()).contains("key '2026' is needed for journal-");
         assertThat(paxos("inspect", place, "--json").out())
                 .contains("\"keys\":[{\"id\":\"2026\",\"files\":[\"journal-");

@@ -53,7 +53,7 @@ class HostDirectoryTest {
     void host_records_are_shown_by_name_and_not_reported_as_corrupt() {
         String place = directory.toString();
 
-        assertThat(paxos("verify", place).out()).startsWith("whole: ");
+        assertThat(paxos("verify", place).out()).startsWith("intact: ");
         assertThat(paxos("dump", place).out())
                 .contains("group 1 State up to slot 7, 5 bytes", "group 2 Refusal its copy differs");
         assertThat(paxos("inspect", place).out())

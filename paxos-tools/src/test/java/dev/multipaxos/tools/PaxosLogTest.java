@@ -329,7 +329,7 @@ class PaxosLogTest {
         assertThat(result.code()).isZero();
         assertThat(result.out())
                 .contains("a write of 24 bytes at the end was not finished")
-                .contains("whole: ");
+                .contains("intact: ");
     }
 
     @Test

@@ -80,7 +80,8 @@ class StatusCommandTest {
         while (result.code() == 1) { // A transfer may time out on a busy machine.
             result = ask("transfer", String.valueOf(other));
         }
-        assertThat(result).isEqualTo(new CommandOutput(0, "member " + other + " leads" + System.lineSeparator(), ""));
+        assertThat(result)
+                .isEqualTo(new CommandOutput(0, "member " + other + " is the leader" + System.lineSeparator(), ""));
 
         CommandOutput taken = ask("snapshot", "2,3", "--json");
         assertThat(taken.code()).as(taken.err()).isZero();

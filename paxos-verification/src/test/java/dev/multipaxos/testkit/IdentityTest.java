@@ -177,12 +177,12 @@ class IdentityTest {
             int node = cluster.follower(cluster.awaitLeader());
             PaxosNode<Long, Long> first = cluster.node(node);
             assertServes(first, 1);
-            LocalTransport firstsEnd = (LocalTransport) requireNonNull(cluster.transports.get(node));
-            cluster.network.down(firstsEnd); // The duplicate takes over the node's address.
+            LocalTransport firstTransport = (LocalTransport) requireNonNull(cluster.transports.get(node));
+            cluster.network.down(firstTransport); // The duplicate takes over the node's address.
             try (PaxosNode<Long, Long> twin = cluster.start(node, new MemoryStorage())) {
                 assertStops(twin, Reason.LOST_MEMORY, "started twice");
             }
-            cluster.network.up(firstsEnd);
+            cluster.network.up(firstTransport);
             cluster.nodes.put(node, first);
             assertThat(first.status().failure()).isNull();
             assertServes(first, 2);
@@ -307,7 +307,7 @@ class IdentityTest {
                 cluster.crash(peer);
                 cluster.start(peer);
             }
-            assertStops(cluster.start(3, directory("backup")), Reason.OLD_COPY, "life");
+            assertStops(cluster.start(3, directory("backup")), Reason.OLD_COPY, "boot count");
         }
     }
 
@@ -319,12 +319,12 @@ class IdentityTest {
             copy("node", "copy");
             PaxosNode<Long, Long> original = cluster.start(3, directory("node"));
             assertServes(original, 2);
-            LocalTransport originalsEnd = (LocalTransport) requireNonNull(cluster.transports.get(3));
-            cluster.network.down(originalsEnd);
+            LocalTransport originalTransport = (LocalTransport) requireNonNull(cluster.transports.get(3));
+            cluster.network.down(originalTransport);
             try (PaxosNode<Long, Long> copied = cluster.start(3, directory("copy"))) {
                 assertStops(copied, Reason.OLD_COPY, "another process runs on a copy");
             }
-            cluster.network.up(originalsEnd);
+            cluster.network.up(originalTransport);
             cluster.nodes.put(3, original);
             assertServes(original, 3);
         }

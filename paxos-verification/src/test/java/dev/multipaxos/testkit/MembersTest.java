@@ -145,7 +145,7 @@ class MembersTest {
                         .start())
                 .isInstanceOf(PaxosException.StartFailed.class)
                 .hasMessageContaining("node id 2 is taken")
-                .hasMessageContaining("Take 4");
+                .hasMessageContaining("Use 4");
     }
 
     @Test

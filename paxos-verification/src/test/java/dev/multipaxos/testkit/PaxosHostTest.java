@@ -180,7 +180,7 @@ class PaxosHostTest {
         hosts.stop(3);
         await(() -> !hosts.get(1).status().inTouch().contains(3));
 
-        assertThatThrownBy(() -> hosts.counter(1, "g1").move(2, 2).join()).hasMessageContaining("no majority");
+        assertThatThrownBy(() -> hosts.counter(1, "g1").move(2, 2).join()).hasMessageContaining("not a majority");
         assertSums(2, 2);
     }
 

@@ -116,7 +116,7 @@ class StartTest {
         assertThatThrownBy(
                         () -> node(machine).storage(FileStorage.at(directory)).start())
                 .isInstanceOf(InvalidConfiguration.class)
-                .hasMessageContaining("would be executed twice: give each start() an object of its own");
+                .hasMessageContaining("would be executed twice: pass a new instance to each start()");
         try (PaxosNode<Long, Long> next = node().start()) {
             assertServes(next, 4);
         }

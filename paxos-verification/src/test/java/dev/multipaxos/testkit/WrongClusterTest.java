@@ -69,7 +69,7 @@ class WrongClusterTest {
         assertThatThrownBy(() -> corrected.propose(1L).join()).hasCauseInstanceOf(PaxosException.class);
         assertThat(awaitFailure(corrected))
                 .isInstanceOf(PaxosException.StorageRefused.class)
-                .hasMessageContainingAll("at " + nodes.address(2) + " runs node 2", "Correct the seeds");
+                .hasMessageContainingAll("at " + nodes.address(2) + " is node 2", "Correct the seeds");
         assertThat(staging.propose(0L).join()).isEqualTo(7);
     }
 

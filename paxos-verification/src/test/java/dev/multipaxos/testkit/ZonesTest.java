@@ -80,7 +80,8 @@ class ZonesTest {
         assertThatThrownBy(() ->
                         get(cluster.node(1).members().withQuorums(4, 3).add(6).future()))
                 .hasCauseInstanceOf(PaxosException.NotExecuted.class)
-                .hasMessageContaining("quorums of 4 and 3 of 3 zones are invalid");
+                .hasMessageContaining("quorums of 4 and 3 of 3 zones are invalid")
+                .hasMessageContaining("they must intersect");
         get(cluster.node(1).members().withQuorums(3, 1).add(6).future());
         assertThatThrownBy(() -> get(cluster.node(1).members().remove(6).future()))
                 .hasMessageContaining("specify with withQuorums(…) how many of the zones form a quorum");
