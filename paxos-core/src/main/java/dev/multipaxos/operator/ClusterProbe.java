@@ -167,7 +167,7 @@ final class ClusterProbe {
                 if (!foreign.isEmpty()) {
                     throw new OtherCluster(foreign + " belongs to a different cluster than " + expected);
                 }
-                throw new PaxosException.Unavailable("no member has answered within " + Waits.text(requests.timeout())
+                throw new PaxosException.Unavailable("no member responded within " + Waits.text(requests.timeout())
                         + ":"
                         + contacted.stream()
                                 .map(address -> "\n  " + address + ": " + failure(address))

@@ -75,7 +75,7 @@ record Cluster(
     }
 
     private String advice(String message) {
-        if (!message.startsWith("no member has answered")) {
+        if (!message.startsWith("no member responded")) {
             return "";
         }
         return tls == null && message.contains("TLS")

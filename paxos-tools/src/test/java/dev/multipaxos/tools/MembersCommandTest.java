@@ -90,7 +90,7 @@ class MembersCommandTest {
         assertThat(result.code()).isEqualTo(3);
         assertThat(result.out()).isEmpty();
         assertThat(result.err())
-                .startsWith("paxos: no member has answered within 300 ms:")
+                .startsWith("paxos: no member responded within 300 ms:")
                 .contains("  " + dead.get(0) + ": ", "  " + dead.get(1) + ": ", "--at");
     }
 

@@ -90,9 +90,8 @@ public final class StorageJob implements Job {
     public void write() throws StorageException {
         writingSinceNanos = time.nanoTime() | 1;
         isIdle = false;
-        journal
-                .runStorageTasks(); // These run first, because a group submits its trim before it reports its snapshot
-                                    // as done.
+        // The tasks run first, because a group submits its trim before it reports its snapshot as done.
+        journal.runStorageTasks();
         writers.poll(taken);
         for (JournalJob group : taken) {
             group.write();

@@ -1,0 +1,46 @@
+package dev.multipaxos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Checks that each deprecated name still has the effect of its successor. */
+@SuppressWarnings("deprecation")
+class DeprecatedNamesTest {
+
+    @Test
+    void both_names_of_the_election_timeout_are_one_setting() {
+        Duration timeout = Duration.ofMillis(777);
+        Timing timing = Timing.defaults().withElection(timeout);
+
+        assertThat(timing).isEqualTo(Timing.defaults().withElectionTimeout(timeout));
+        assertThat(List.of(timing.election(), timing.electionTimeout())).containsOnly(timeout);
+    }
+
+    @Test
+    void both_names_of_the_log_for_unverified_snapshots_are_one_setting() {
+        Retention retention = Retention.defaults().withUnprovedBytes(777);
+
+        assertThat(retention).isEqualTo(Retention.defaults().withUnverifiedSnapshotLogBytes(777));
+        assertThat(List.of(retention.unprovedBytes(), retention.unverifiedSnapshotLogBytes()))
+                .containsOnly(777L);
+    }
+
+    @Test
+    void a_listener_that_overrides_only_the_old_method_is_notified_of_divergence() {
+        List<String> received = new ArrayList<>();
+        NodeListener listener = new NodeListener() {
+            @Override
+            public void copiesDiffer(String description) {
+                received.add(description);
+            }
+        };
+
+        listener.divergenceDetected("nodes 1 and 2 differ");
+
+        assertThat(received).containsExactly("nodes 1 and 2 differ");
+    }
+}
