@@ -378,7 +378,7 @@ public final class PaxosHost implements AutoCloseable {
 
         /**
          * Sets how much of the journal is kept, for all groups together. The default is {@link Retention#defaults}.
-         * {@code unprovedBytes} has no effect, because a host verifies snapshots immediately.
+         * {@code unverifiedSnapshotLogBytes} has no effect, because a host verifies snapshots immediately.
          *
          * @param retention the retention policy
          * @return this builder

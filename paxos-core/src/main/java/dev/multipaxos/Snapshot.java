@@ -13,7 +13,7 @@ public interface Snapshot {
     /**
      * Writes the captured state. This method runs on a library thread other than the apply thread. Only a startup
      * verifies that {@code restore} can read all of the output. Until then, the log after the previous snapshot is
-     * retained, up to {@link Retention#unprovedBytes}.
+     * retained, up to {@link Retention#unverifiedSnapshotLogBytes}.
      *
      * @param out the destination, which does not need to be closed or buffered. Any stream that wraps it, such as a
      *     {@link java.io.BufferedOutputStream}, must be flushed at the end

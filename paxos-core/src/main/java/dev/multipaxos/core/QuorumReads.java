@@ -7,18 +7,22 @@ import java.util.List;
 import java.util.ListIterator;
 
 /**
- * Serves linearizable reads on any node, without the leader ({@code docs/internals/protocol.md} §9). The node asks each
- * voter of the next slot for the highest slot in which that voter has accepted or learned a value. Every command that
- * was acknowledged before the request had a phase-2 quorum, which intersects every phase-1 quorum, so its slot is at or
- * below the highest response. The read runs after that slot.
+ * Serves linearizable reads on any node, without the leader ({@code docs/internals/protocol.md} §9). The node queries
+ * the voters of its next slot. Each voter responds with the highest slot in which it has accepted or learned a value.
+ * The node waits for responses from a phase-1 quorum. Any command that was acknowledged before the read began was
+ * accepted by a phase-2 quorum, and the two quorums intersect. Therefore the command's slot is at or below the highest
+ * reported slot. The read runs after the highest reported slot has been executed.
  *
- * <p>If the following slot has different voters, the node asks them too, and so on: only the voters of the slot after
- * the result can confirm that it is empty. A read that times out is refused, and the caller can retry it through the
- * leader.
+ * <p>The slot that follows the highest reported slot may have different voters, and only those voters can confirm that
+ * their slot is empty. In that case the node repeats the query with the new voters, as often as necessary. A read that
+ * times out is refused, and the caller can retry it through the leader.
  */
 final class QuorumReads {
 
-    /** The maximum number of rounds in flight. It is high so that reads rarely wait for a round on slow networks. */
+    /**
+     * The maximum number of rounds in flight. The limit is high so that, even on slow networks, reads rarely have to
+     * wait before their round can start.
+     */
     static final int ROUNDS_MAX = 16;
 
     /**
@@ -26,9 +30,9 @@ final class QuorumReads {
      *
      * @param number unique across all rounds and restarts of the node, so that late responses are ignored
      * @param reads the tokens of the reads that the round serves
-     * @param asked the voters of the slot after {@code from}
-     * @param answered the seats that have responded
-     * @param upTo the highest slot that any of them has seen; the reads run after it
+     * @param asked the voters that were queried, which are the voters of this node's next slot when the round began
+     * @param answered the members that have responded, with one bit per seat (a node's index in {@link Members})
+     * @param upTo the highest slot that any responding member has seen; the reads run after this slot
      * @param ticks the ticks left until the round times out
      */
     record Round(long number, List<Long> reads, VoterSet asked, long answered, long upTo, int ticks) {
@@ -107,8 +111,9 @@ final class QuorumReads {
     }
 
     /**
-     * Starts a round after the last slot passed to the state machine: that slot is chosen, and the voters of the next
-     * one are known. Round numbers derive from read tokens, which do not repeat across restarts.
+     * Starts a round. The round begins at the last slot that was passed to the state machine, because that slot is
+     * chosen and the voters of the next slot are therefore known. Round numbers derive from read tokens, which do not
+     * repeat across restarts.
      */
     private Round ask(List<Long> reads, int ticks, Effects effects) {
         long from = learner.handedOut();
@@ -142,14 +147,17 @@ final class QuorumReads {
                 round -> round.number() == answer.round() ? round.with(members.bit(from), answer.upTo()) : round);
     }
 
-    /** Refuses the reads that time out because members do not respond or a slot is not chosen. */
+    /** Refuses the reads that have timed out. A read times out if members do not respond or if a slot is not chosen. */
     void onTick(Effects effects) {
         asking.replaceAll(Round::later);
         asking.stream().filter(Round::isOver).forEach(round -> round.reads().forEach(effects::readRefused));
         asking.removeIf(Round::isOver);
     }
 
-    /** Refuses all reads, because this node is now the leader and confirms reads with its own rounds. */
+    /**
+     * Refuses all reads, because this node is now the leader. A leader confirms reads through {@link ReadBarrier}
+     * instead.
+     */
     void refuseAll(Effects effects) {
         if (!isIdle()) { // This check avoids work in the common case.
             asking.forEach(round -> round.reads().forEach(effects::readRefused));
@@ -159,7 +167,7 @@ final class QuorumReads {
         }
     }
 
-    /** Discards the responses from a seat. */
+    /** Discards the responses from the node in the given seat. */
     void forget(int seat) {
         asking.replaceAll(round -> round.without(1L << seat));
     }

@@ -1,9 +1,9 @@
 package dev.multipaxos.core;
 
 /**
- * The quorum sizes: {@code phase1} votes elect a leader, {@code phase2} votes choose a value, and the two quorums
- * always intersect (Howard et al., "Flexible Paxos"). A voter is a member, or a zone if the members have zones ({@link
- * Configuration}).
+ * The quorum sizes: electing a leader takes {@code phase1} votes, and choosing a value takes {@code phase2} votes. The
+ * two quorums always intersect (Howard et al., "Flexible Paxos"). A voter is a member, or a zone if the members have
+ * zones ({@link Configuration}).
  *
  * @param voters the number of voters
  * @param phase1 the number of voters that must promise

@@ -6,16 +6,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Serves linearizable reads by confirming leadership ({@code docs/internals/protocol.md} §9). The leader records its
- * chosen prefix, and <i>then</i> a phase-2 quorum confirms that it has promised no higher ballot. One round serves all
- * reads that are waiting when it begins, and several rounds can be in flight. A response to a round also confirms all
- * earlier rounds.
+ * Serves linearizable reads by confirming leadership ({@code docs/internals/protocol.md} §9). The leader first records
+ * the end of its chosen prefix. <i>Then</i> each member of a phase-2 quorum confirms that it has promised no ballot
+ * higher than the leader's. This exchange is called a round. One round serves all reads that are waiting when the round
+ * begins, and several rounds can be in flight. A response to a round also confirms all earlier rounds.
  */
 final class ReadBarrier {
 
     /**
-     * The maximum number of rounds in flight. It is high so that reads rarely wait for a round on slow networks; fast
-     * networks do not reach it.
+     * The maximum number of rounds in flight. The limit is high so that, even on slow networks, reads rarely have to
+     * wait before their round can start. On fast networks the limit is not reached.
      */
     static final int ROUNDS_MAX = 16;
 
@@ -36,7 +36,8 @@ final class ReadBarrier {
      * @param waiting the reads that arrived since the last round began
      * @param asking the rounds in flight, oldest first
      * @param begun the number of the last round at this ballot
-     * @param confirmed for each seat, the last round that it confirmed; 0 if it confirmed none of those in flight
+     * @param confirmed for each seat (a node's index in {@link Members}), the last round that the node confirmed; 0 if
+     *     the node confirmed none of the rounds in flight
      */
     record State(List<Long> waiting, List<Round> asking, long begun, List<Long> confirmed)
             implements ReplicaState.Part {}
@@ -58,7 +59,7 @@ final class ReadBarrier {
         waiting.add(token);
     }
 
-    /** Returns the number of the last round if it awaits responses, otherwise 0. */
+    /** Returns the number of the last round if that round still awaits responses, and 0 otherwise. */
     long openRound() {
         return asking.isEmpty() ? 0 : begun;
     }
@@ -67,7 +68,7 @@ final class ReadBarrier {
      * Begins a round if reads are waiting and the limit on rounds in flight allows it.
      *
      * @param chosenUpTo an upper bound on the slots acknowledged so far
-     * @return true if a round began that needs heartbeats
+     * @return true if a round began and heartbeats must be sent to confirm it
      */
     boolean begin(long chosenUpTo, Effects effects) {
         if (waiting.isEmpty() || asking.size() == ROUNDS_MAX) {
@@ -79,7 +80,10 @@ final class ReadBarrier {
         return !asking.isEmpty();
     }
 
-    /** Records that a member had promised no higher ballot at some time after the round began. */
+    /**
+     * Records a member's confirmation: at some time after the round began, the member had not yet promised a higher
+     * ballot.
+     */
     void onHeartbeatAck(int from, HeartbeatAck message, Effects effects) {
         confirm(from, message.readRound(), effects);
     }
@@ -101,7 +105,7 @@ final class ReadBarrier {
         }
     }
 
-    /** Discards the confirmations from a seat. */
+    /** Discards the confirmations from the node in the given seat. */
     void forget(int seat) {
         confirmed.forget(seat);
     }

@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's part in a membership change ({@code docs/internals/membership.md} §3). The leader proposes a requested
- * change as soon as the new members can take over, drives it until it takes effect, and records in the log when the
- * former members are no longer needed. A new leader resumes where its predecessor stopped. Owned by its {@link
- * Replica}.
+ * change as soon as the new members can take over, and then fills slots until the change takes effect. Once the former
+ * members are no longer needed, the leader records that fact in the log. This last step is called settling the change.
+ * A new leader resumes where its predecessor stopped. Each instance is owned by a {@link Replica}.
  */
 final class Reconfiguration {
 
@@ -17,8 +17,10 @@ final class Reconfiguration {
      * @param wanted the requested change, until it is in the log
      * @param unable the nodes that currently cannot store values
      * @param proposedIn the slot in which the change was proposed at this ballot, or 0
-     * @param settledIn the slot in which settling the last change was proposed at this ballot, or 0
-     * @param responseTicks for each seat, the remaining ticks for which its last response counts as recent
+     * @param settledIn the slot in which this leader, at its current ballot, proposed to settle the last change; 0 if
+     *     it has not done so
+     * @param responseTicks for each seat (a node's index in {@link Members}), the number of ticks until the node's last
+     *     response no longer counts as recent
      */
     record State(
             Value.@Nullable Reconfigure wanted,
@@ -71,7 +73,7 @@ final class Reconfiguration {
         }
     }
 
-    /** Drops the request when leadership ends. The requester repeats it to the next leader. */
+    /** Drops the request when leadership ends. The requester sends the request again to the next leader. */
     void abandon() {
         want(null, List.of());
         settledIn = 0;
@@ -104,13 +106,15 @@ final class Reconfiguration {
         return members.register().isSettled() && !members.register().isMember(self);
     }
 
-    /** Returns whether this leader lacks responses to its ballot that it needs for future slots. */
+    /** Returns whether this leader needs further responses to its ballot before it can propose in future slots. */
     boolean lacksAnswers() {
         long answered = proposer.answered();
         return !members.latest().isPhase1Quorum(answered) || (wanted != null && awaited(wanted) != null);
     }
 
-    /** Proposes the next step of the change, after the commands of this turn. */
+    /**
+     * Proposes the next step of the change, after the commands of this turn (event loop iteration) have been proposed.
+     */
     void endTurn(Effects effects) {
         if (!members.register().isSettled()) {
             settle(effects);
@@ -123,8 +127,8 @@ final class Reconfiguration {
     }
 
     /**
-     * Fills the remaining slots of the former members with no-ops, because otherwise a change would never take effect
-     * in an idle cluster. Then proposes to settle the change.
+     * Proposes no-ops in the remaining slots on which the former members vote. Without these no-ops, a change would
+     * never take effect in an idle cluster. Then proposes to settle the change.
      */
     private void settle(Effects effects) {
         long version = members.register().version();
@@ -161,8 +165,8 @@ final class Reconfiguration {
     }
 
     /**
-     * Finds the node that a change waits for before it is proposed. Every new member must have caught up, and enough
-     * members must respond to form both quorums. This is needed for liveness, not for safety.
+     * Finds the node that the leader must wait for before it proposes a change. Every new member must have caught up,
+     * and enough members must respond to form both quorums. These conditions are needed for liveness, not for safety.
      *
      * @return null if the change is ready
      */
@@ -189,7 +193,10 @@ final class Reconfiguration {
         return next.isPhase1Quorum(ready) && next.isPhase2Quorum(ready) ? null : silent;
     }
 
-    /** Returns the node that the requested change waits for; null if there is no request or it was proposed. */
+    /**
+     * Returns the node that the requested change waits for; null if no change is requested or the change has already
+     * been proposed.
+     */
     @Nullable
     Awaited awaited() {
         return wanted == null || proposedIn != 0 ? null : awaited(wanted);

@@ -16,7 +16,7 @@ public sealed interface Record {
     record Promised(Ballot ballot) implements Record {}
 
     /**
-     * A vote. It implies the promise of its ballot.
+     * A vote. It also counts as a promise for the same ballot.
      *
      * @param slot the slot
      * @param ballot the ballot of the vote
@@ -33,8 +33,8 @@ public sealed interface Record {
     record Chosen(long slot, Value value) implements Record {}
 
     /**
-     * States that every slot up to this one is chosen, and that the log holds the chosen values. It is written after
-     * every entry that it covers, so it may lag but is never wrong.
+     * States that every slot up to this one is chosen, and that the log holds the chosen values. This record is written
+     * only after all the entries that it covers, so it may be out of date but is never wrong.
      *
      * @param slot the last slot of the prefix
      */

@@ -9,8 +9,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the acceptors' promises for one ballot, slot by slot, separately from the log ({@code
- * docs/internals/protocol.md} §5). It lives as long as the ballot, so late responses are merged too.
+ * Merges the acceptors' promises for one ballot, slot by slot. The result is kept separately from the log ({@code
+ * docs/internals/protocol.md} §5). An instance exists for as long as its ballot is in use, so late responses are merged
+ * too. Each acceptor is identified by its seat, which is its index in {@link Members}.
  */
 final class Recovery {
 
@@ -64,7 +65,10 @@ final class Recovery {
         }
     }
 
-    /** Discards the responses from a seat. Merged entries stay, because they were proposed regardless of the sender. */
+    /**
+     * Discards the responses from a seat. Entries that were already merged are kept, because each entry is a value that
+     * was really proposed, no matter which node reported it.
+     */
     void forget(int seat) {
         if (seat < covered.length) {
             covered[seat] = SlotRanges.EMPTY;
@@ -185,7 +189,7 @@ final class Recovery {
         return top;
     }
 
-    /** Returns the merged entry of a slot, or null if all complete responses report it as empty. */
+    /** Returns the merged entry of a slot, or null if all complete responses report the slot as empty. */
     @Nullable
     Entry entry(long slot) {
         return merged.get(slot);
@@ -194,10 +198,11 @@ final class Recovery {
     /**
      * Returns whether the merged promises determine which value may be proposed in a slot.
      *
-     * <p>A slot in a reported chosen prefix is chosen, but the report does not carry its value. That value must be
-     * fetched, unless a phase-1 quorum that is unaware of the choice has responded, in which case their votes determine
-     * it. A member that has lost its records of a slot counts for that slot only if another member reported an entry
-     * that no lost vote could supersede.
+     * <p>If a member reports a chosen prefix, every slot in that prefix is chosen, but the report does not carry the
+     * values. The value of such a slot must normally be fetched. However, if the responding members that do not know
+     * that the slot is chosen form a phase-1 quorum, their votes determine the value. A member may have lost its
+     * records of a slot. Such a member counts toward the quorum for that slot only if another member reported an entry
+     * that none of the lost votes could supersede.
      */
     boolean decides(long slot, VoterSet voterSet) {
         long votes = 0;
@@ -218,9 +223,9 @@ final class Recovery {
         return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));
     }
 
-    /** Discards the merged entries up to this slot, which are now chosen. */
+    /** Discards the merged entries up to this slot, because those slots are now chosen. */
     void forgetUpTo(long slot) {
-        if (!merged.isEmpty()) { // This runs in every turn, and creating a map view allocates.
+        if (!merged.isEmpty()) { // The check avoids allocating a map view in every event loop iteration.
             merged.headMap(slot, true).clear();
         }
     }

@@ -9,11 +9,13 @@ import org.jspecify.annotations.Nullable;
  * function of that prefix, and so is the same on every node. Immutable.
  *
  * @param version the slot of the last change that took effect; 0 for the initial members
- * @param former the configuration that votes on the slots below {@code version} + α and keeps their values; null once
- *     {@code members} hold those values
+ * @param former the previous configuration, which votes on the slots below {@code version} + α (the pipeline window)
+ *     and keeps the values of those slots; null once the new members hold those values, at which point the change is
+ *     called settled
  * @param members the configuration that votes on all later slots
  * @param named the id of every node that has ever been a member
- * @param changes the first change that took effect and the most recent ones, oldest first, at most {@link #CHANGES_MAX}
+ * @param changes the first change that took effect, followed by the most recent changes, oldest first. The list has at
+ *     most {@link #CHANGES_MAX} entries
  */
 public record Register(
         long version, @Nullable Configuration former, Configuration members, SlotRanges named, List<Change> changes) {
@@ -72,7 +74,8 @@ public record Register(
      * Finds a change by its id.
      *
      * @param id the id of the change
-     * @return the slot in which it took effect; 0 if it has not, or if it is too old to be remembered
+     * @return the slot in which the change took effect; 0 if the change has not taken effect or is too old to be
+     *     remembered
      */
     public long slotOf(long id) {
         for (Change change : changes) {
@@ -87,15 +90,15 @@ public record Register(
      * Checks whether a change may have dropped out of {@link #changes}.
      *
      * @param base the membership version that the change was based on
-     * @return whether more changes have been made since that version than are remembered
+     * @return whether the changes since that version are too many for all of them to be remembered
      */
     public boolean mayHaveForgotten(long base) {
         return changes.size() == CHANGES_MAX && changes.get(1).slot() > base;
     }
 
     /**
-     * {@return the id of the first change that took effect, or 0 if there was none} It distinguishes two clusters that
-     * were bootstrapped with the same configuration by mistake.
+     * {@return the id of the first change that took effect, or 0 if there was none} If two clusters were mistakenly
+     * bootstrapped with the same configuration, this id distinguishes them.
      */
     public long firstChange() {
         return changes.isEmpty() ? 0 : changes.get(0).id();
@@ -115,7 +118,8 @@ public record Register(
      * Returns the storage id of a member.
      *
      * @param node a node id
-     * @return the storage id; 0 if the node is not a member, or is an initial member whose storage is not in the log
+     * @return the storage id; 0 if the node is not a member, or is an initial member whose storage id is not recorded
+     *     in the log
      */
     public long storage(int node) {
         long storage = members.storage(node);
@@ -123,7 +127,7 @@ public record Register(
     }
 
     /**
-     * Checks whether a node is a current member, or a former member of a change that is not yet settled.
+     * Checks whether a node is a current member, or was a member before a change that is not yet settled.
      *
      * @param node a node id
      * @return whether the cluster needs the node
@@ -143,8 +147,9 @@ public record Register(
     }
 
     /**
-     * Checks whether a node is the only possible leader. That holds if it is the only member, or was the only member
-     * before an unsettled change, of which the other nodes can learn only from it.
+     * Checks whether a node is the only possible leader. That is the case if the node is the only member. It is also
+     * the case if the node was the only member before a change that is not yet settled, because the other nodes can
+     * learn of that change only from this node.
      *
      * @param node a node id
      * @return whether the node has to lead even if it is unhealthy
@@ -193,7 +198,8 @@ public record Register(
      * slot.
      *
      * @param change the change
-     * @return the end of a sentence whose subject is the change; null if the change would take effect
+     * @return the reason, worded to complete a sentence that begins with "the change"; null if the change would take
+     *     effect
      */
     public @Nullable String problem(Value.Reconfigure change) {
         if (slotOf(change.change()) != 0) {

@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds a replica's initial state from its journal. Chosen slots are executed in order during the replay, so a long
- * journal needs memory only for the slots that were open at the same time.
+ * Rebuilds a replica's initial state from its journal. Chosen slots are executed in order during the replay, so even a
+ * long journal needs only enough memory for the slots that were in flight at the same time.
  */
 public final class Replay {
 
@@ -29,7 +29,7 @@ public final class Replay {
     private final TreeMap<Long, Entry> entries = new TreeMap<>(); // The entries above base.
     private Ballot promised = Ballot.ZERO;
     private long executed;
-    private long base; // The end of the chosen prefix. It exceeds executed once a value is missing.
+    private long base; // The end of the chosen prefix. After a missing value, it is greater than the field "executed".
     private long snapshotCovered; // Values up to this slot may be missing, because a snapshot covered them.
     private SlotRanges lost = SlotRanges.EMPTY;
     private UnknownSlots unknown = UnknownSlots.NONE;
@@ -96,9 +96,10 @@ public final class Replay {
     }
 
     /**
-     * Reports that records were lost at this position in the journal. An earlier vote may have been superseded by a
-     * lost record, so it counts as lost too; chosen values stay valid. No lost vote has a higher ballot than the
-     * promise that follows the lost records. That bound is the same at every start, so it need not be written.
+     * Reports that records were lost at this position in the journal. A lost record may have superseded an earlier vote
+     * in the affected slots, so such votes count as lost too. Chosen values stay valid. No lost vote has a higher
+     * ballot than the promise that follows the lost records. Every start computes the same upper bound for the lost
+     * ballots, so the bound need not be written to the journal.
      *
      * @param slotFrom the first slot that the lost records may have affected; 0 if they affected none
      * @param slotTo the last slot that they may have affected; 0 if they affected none
@@ -120,13 +121,16 @@ public final class Replay {
         }
     }
 
-    /** Drops the votes in slots that a snapshot covered, because it is unknown whether those values were chosen. */
+    /**
+     * Drops the votes in slots that a snapshot covered, because it is unknown whether the values in those votes were
+     * chosen.
+     */
     private void forgetVotesUpTo(long slot) {
         entries.headMap(slot, true).values().removeIf(entry -> !entry.chosen());
     }
 
     /**
-     * {@return all slots that have lost records, including chosen slots} The journal may be out of date for these
+     * {@return all slots whose records were lost, including chosen slots} The journal may be out of date for these
      * slots.
      */
     public SlotRanges lost() {
@@ -187,7 +191,8 @@ public final class Replay {
     /**
      * Finishes the replay.
      *
-     * @return the replica's initial state; all slots up to its {@code executed} have been executed
+     * @return the replica's initial state; its {@code executed} field is the slot up to which all slots have been
+     *     executed
      */
     public Durable finish() {
         onChosenUpTo(snapshotCovered);

@@ -22,11 +22,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol state machine of one member of one group. It dispatches each input to the role that handles it and keeps
- * the roles consistent. It is passive and deterministic: inputs cause calls to {@link Effects}, and the same state and
- * input always give the same result.
+ * The protocol state machine of one member of one group. The replica dispatches each input to the responsible role,
+ * such as the acceptor or the proposer, and keeps the roles consistent. The replica is passive and deterministic:
+ * inputs cause calls to {@link Effects}, and the same state and input always give the same result.
  *
- * <p>Not thread-safe; one thread owns it. It must not be used after an {@link InvariantViolation}.
+ * <p>A replica is not thread-safe, and is owned by one thread. It must not be used after an {@link InvariantViolation}.
  */
 public final class Replica {
 
@@ -72,7 +72,7 @@ public final class Replica {
      */
     public Replica(int self, long storage, Configuration founders, Parameters parameters, Durable restored) {
         this.self = self;
-        // The ring may have been larger before the restart.
+        // The log's ring buffer may have been larger before the restart.
         int capacity = (int) Math.max(parameters.ring(), restored.span());
         log = new ReplicatedLog(capacity, restored.base());
         Register said = restored.register();
@@ -112,7 +112,10 @@ public final class Replica {
         election.see(restored.promised());
     }
 
-    /** Resets a seat that is reassigned to another node, or to the same node with another storage. */
+    /**
+     * Resets the state kept for a seat (a node's index in {@link Members}). This is needed when the seat is reassigned
+     * to another node, or to the same node with a different storage id.
+     */
     private void forget(int seat) {
         proposer.forget(seat);
         election.forget(seat);
@@ -208,7 +211,8 @@ public final class Replica {
     }
 
     /**
-     * Handles one input and ends the turn.
+     * Handles one input and ends the turn. A turn is a group of inputs that are handled before one flush to disk and
+     * network.
      *
      * @param input the input
      * @param effects receives the resulting effects
@@ -278,8 +282,8 @@ public final class Replica {
     }
 
     /**
-     * Emits the effects that are batched over all inputs of a turn: votes, the watermark, and a round for the waiting
-     * reads.
+     * Emits the effects that are batched over all inputs of a turn: the votes, the announcement of the leader's chosen
+     * prefix, and a confirmation round for the waiting reads.
      *
      * @param effects receives the effects
      */
@@ -304,7 +308,9 @@ public final class Replica {
         }
     }
 
-    /** A node that is not the leader drops the request. The requester learns of the leader separately. */
+    /**
+     * A node that is not the leader drops the request. The requester finds out by other means which node is the leader.
+     */
     private void onChange(Input.Change change) {
         if (election.phase() == Election.Phase.LEADING) {
             reconfiguration.want(change.wanted(), change.unable());
@@ -369,7 +375,7 @@ public final class Replica {
                 lease.release(message.releases());
                 election.seeTransferBallot(message.ballot());
             }
-            // A late request is rejected regardless of any lease.
+            // A request with an outdated ballot gets a rejection, even while a lease is in force.
             boolean late = message.ballot().isBelow(acceptor.promised());
             if (message.ballot().node() != from || (lease.bars(from) && !late)) {
                 return;
@@ -436,8 +442,8 @@ public final class Replica {
                 effects.send(from, new Rejected(acceptor.promised()));
                 return;
             }
-            // A leader that reports a newly chosen slot has just heard from a quorum, so it needs no response to
-            // confirm its leadership.
+            // If the leader reports a newly chosen slot, it has just heard from a quorum. It then does not need a
+            // response as confirmation that it is still the leader.
             boolean news = message.chosenUpTo() > learner.chosenUpTo();
             onLeader(from, message.ballot(), message.chosenUpTo(), effects);
             onWatermark(message.ballot(), message.chosenUpTo());
@@ -559,7 +565,7 @@ public final class Replica {
     }
 
     /**
-     * Returns the storage id that this replica accepts in messages from a node.
+     * Returns the storage id that a node's messages must carry for this replica to accept them.
      *
      * @param node a node id
      * @return the storage id; 0 if the node has not been heard from since this replica started
@@ -605,13 +611,13 @@ public final class Replica {
         return isLeader() ? proposer.openSlots() : 0;
     }
 
-    /** {@return how many slots this node has proposed in that are not chosen yet} */
+    /** {@return the number of slots in which this node has proposed a value that is not yet chosen} */
     public int slotsInFlight() {
         return isLeader() ? (int) (proposer.slotIn() - 1 - learner.chosenUpTo()) : 0;
     }
 
     /**
-     * Checks whether a message would write a new value to the disk. A repeated vote writes no record.
+     * Checks whether handling a message would write a new value to the disk. A repeated vote writes no record.
      *
      * @param accept the incoming message
      * @return whether a vote for it would be new
@@ -621,8 +627,8 @@ public final class Replica {
     }
 
     /**
-     * {@return whether the replica is quiescent} No slot is open or missing and no operation is in progress, so ticks
-     * would serve only to show that the leader is alive.
+     * {@return whether the replica is quiescent} A replica is quiescent if no slot is in flight or missing and no
+     * operation is in progress. Ticks would then serve only to show that the leader is alive.
      */
     public boolean isAtRest() {
         boolean isDone = isLeader()
@@ -654,14 +660,18 @@ public final class Replica {
         return Math.max(catchUp.known(), learner.chosenUpTo());
     }
 
-    /** {@return the end of the prefix that every member holds and this node has cleared} */
+    /**
+     * {@return the end of the cleared prefix} A slot is cleared when every member has executed it and stored it
+     * durably, and this node has dropped it from memory.
+     */
     public long clearedUpTo() {
         return compaction.clearedUpTo();
     }
 
     /**
      * {@return when this leader's lease expires, on the clock of {@link Input.Now}; {@link Long#MIN_VALUE} if it holds
-     * none} Until then it may serve reads after its chosen prefix without contacting other members.
+     * none} Until the lease expires, the leader may serve a read without contacting other members, once it has executed
+     * its chosen prefix.
      */
     public long leaseUntil() {
         return isLeader() && proposer.isRecovered() && !isHandingOver() ? lease.heldUntil() : Long.MIN_VALUE;
@@ -686,7 +696,7 @@ public final class Replica {
     }
 
     /**
-     * Checks whether the disk has lost the records of a slot, in which this node may have voted.
+     * Checks whether the disk has lost the records of a slot. This node may have voted in such a slot.
      *
      * @param slot the slot
      * @return whether the slot's content is unknown
@@ -709,11 +719,11 @@ public final class Replica {
     }
 
     /**
-     * Checks whether the in-memory log is too full to store the value in a message. Chosen values that this node lacks
-     * are never refused, because later slots can leave memory only after them.
+     * Checks whether the in-memory log is too full to store the value in a message. A chosen value that this node lacks
+     * is never refused, because later slots cannot be evicted from memory until that value has arrived.
      *
      * @param message the incoming message
-     * @return whether to drop the message, which the sender retransmits later
+     * @return whether to drop the message; the sender retransmits a dropped message later
      */
     public boolean isTooFullFor(Message message) {
         return message instanceof Accept accept && wouldStore(accept) && compaction.isTooFullFor(accept);
@@ -764,15 +774,16 @@ public final class Replica {
      * Returns the votes that this leader has counted in a slot.
      *
      * @param slot the slot
-     * @return one bit per node that voted, with the initial members in ascending id order followed by other nodes in
-     *     order of appearance; 0 once the slot is chosen
+     * @return a bit mask with one bit for each node that voted; 0 once the slot is chosen. The bits are assigned first
+     *     to the initial members in ascending id order, and then to other nodes in order of appearance
      */
     public long votes(long slot) {
         return log.isChosen(slot) ? 0 : proposer.counted(slot);
     }
 
     /**
-     * Returns the nodes that voted for this node's proposal, as long as the slot is in memory.
+     * Returns the nodes that voted for this node's proposal in a slot. This information is available only while the
+     * slot is in memory.
      *
      * @param slot the slot
      * @return the ids of the nodes whose votes were counted, ascending; counting stops when the value is chosen

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The in-memory part of the log: a ring buffer of the slots from {@code base + 1} to {@code base + capacity}. Slots up
- * to {@code base} are chosen and no longer in memory. Normally they are executed and durable, and are read from the
- * journal; after disk corruption they are fetched again.
+ * to {@code base} are chosen and no longer in memory. Normally those slots are executed and durable, and their values
+ * are read from the journal when needed. After disk corruption, the values are fetched again from other nodes.
  */
 final class ReplicatedLog {
 
@@ -20,7 +20,7 @@ final class ReplicatedLog {
 
     private final int capacity;
     private final @Nullable Value[] values;
-    private final Ballot[] ballots; // An entry is ZERO if this node did not vote for the slot's current value.
+    private final Ballot[] ballots; // An element is ZERO if this node did not vote for the slot's current value.
     private final byte[] states;
 
     private long base;
@@ -67,7 +67,10 @@ final class ReplicatedLog {
         return unknown;
     }
 
-    /** Only lost slots above the base matter, because the others are chosen and executed. */
+    /**
+     * Restores the set of lost slots. Only slots above {@code base} are kept, because lower slots are chosen and
+     * executed.
+     */
     void restoreUnknown(UnknownSlots lost) {
         unknown = lost.within(base + 1, Long.MAX_VALUE);
     }
@@ -102,7 +105,7 @@ final class ReplicatedLog {
         return isEmpty(slot) ? Ballot.ZERO : ballots[at(slot)];
     }
 
-    /** Records a vote. A chosen slot stays chosen, because the value is the same. */
+    /** Records a vote. A chosen slot stays chosen, because any later vote in that slot is for the same value. */
     void accept(long slot, Ballot ballot, Value value) {
         put(slot, ballot, value, isChosen(slot) ? states[at(slot)] : ACCEPTED);
     }
@@ -166,7 +169,10 @@ final class ReplicatedLog {
         return entries;
     }
 
-    /** Returns the slots in memory as the journal has them: an entry is chosen only if that was recorded. */
+    /**
+     * Returns the slots in memory as the journal records them. An entry is marked as chosen only if a {@link
+     * Record.Chosen} was written for it.
+     */
     List<Entry> durableEntries() {
         List<Entry> entries = new ArrayList<>();
         for (Entry entry : entries(base + 1, top)) {

@@ -30,10 +30,11 @@ public final class SlotRanges {
     }
 
     /**
-     * Creates a set of many ranges. Adding them one at a time would take quadratic time.
+     * Creates a set of many ranges. This method exists because adding the ranges one at a time would take quadratic
+     * time.
      *
-     * @param bounds first, last, first, last, …; ascending, with gaps between ranges. The set takes ownership of the
-     *     array
+     * @param bounds the first and last slot of each range. The ranges must be in ascending order, with gaps between
+     *     them. The set takes ownership of the array
      * @return the set
      */
     public static SlotRanges ofBounds(long... bounds) {

@@ -8,6 +8,6 @@ public enum SlotState {
     ACCEPTED,
     /** The replica knows the chosen value. */
     CHOSEN,
-    /** The slot is chosen, executed and held by every member, and has been evicted from memory. */
+    /** The slot is chosen, every member has executed it and stored it durably, and it has been evicted from memory. */
     CLEARED
 }

@@ -7,9 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable set of slots whose records an acceptor has lost, each with the highest ballot at which it may have voted
- * there ({@code docs/internals/protocol.md} §12). The slots are kept as disjoint ascending ranges, so the cost does not
- * depend on the extent of the corruption. Compared by content.
+ * An immutable set of slots whose records an acceptor has lost. For each slot, the set holds the highest ballot at
+ * which the acceptor may have voted in that slot ({@code docs/internals/protocol.md} §12). The slots are kept as
+ * disjoint ascending ranges, so the cost does not depend on the extent of the corruption. Sets are compared by content.
  */
 record UnknownSlots(List<Unknown> ranges) {
 
@@ -45,7 +45,7 @@ record UnknownSlots(List<Unknown> ranges) {
     /** Adds a range. For slots that are already in the set, the higher ballot is kept. */
     UnknownSlots with(Unknown more) {
         List<Unknown> pieces = new ArrayList<>();
-        long from = more.first(); // The start of the part that no existing range covers.
+        long from = more.first(); // The first slot of the new range that no existing range covers.
         for (Unknown old : ranges) {
             long first = Math.max(old.first(), more.first());
             long last = Math.min(old.last(), more.last());

@@ -2,13 +2,13 @@ package dev.multipaxos.core;
 
 import dev.multipaxos.bytes.Bytes;
 
-/** The content of a slot. Values are compared by content, so the same value is equal on all nodes. */
+/** The content of a slot. Values are compared by content, so copies of a value on different nodes are equal. */
 public sealed interface Value {
 
-    /** Fills a slot in which no proposal can have been chosen. */
+    /** The no-op. A leader uses it to fill a slot in which no earlier proposal can have been chosen. */
     NoOp NO_OP = new NoOp();
 
-    /** {@return the number of payload bytes, for budgets} */
+    /** {@return the number of payload bytes, which is counted against size limits} */
     int bytes();
 
     /** A value without commands. */
@@ -22,10 +22,10 @@ public sealed interface Value {
     /**
      * The commands of one slot.
      *
-     * @param stampMillis the leader's wall clock when it closed the batch, in milliseconds since 1970; log time is
-     *     computed from it at execution ({@code docs/internals/protocol.md} §7)
-     * @param commands the encoded commands, which are opaque to the protocol and identical in every frame and on every
-     *     disk
+     * @param stampMillis the wall-clock time at which the leader closed the batch, in milliseconds since 1970. Log time
+     *     is computed from this timestamp when the batch is executed ({@code docs/internals/protocol.md} §7)
+     * @param commands the encoded commands, which are opaque to the protocol. The same bytes are used in every network
+     *     frame and on every disk
      */
     record Batch(long stampMillis, Bytes commands) implements Value {
         @Override
@@ -35,10 +35,10 @@ public sealed interface Value {
     }
 
     /**
-     * A membership change. The new configuration votes from α slots after this one, unless {@link Register} rejects the
-     * change.
+     * A membership change. Unless {@link Register} rejects the change, the new configuration starts to vote α slots
+     * after the slot of this value, where α is the pipeline window.
      *
-     * @param change the id of the change, which identifies repeated requests
+     * @param change the id of the change, by which a repeated request is recognized
      * @param base the membership version that the change is based on
      * @param members the new configuration
      */
@@ -53,7 +53,7 @@ public sealed interface Value {
      * Completes a membership change. The new members hold every value that was chosen before they began to vote, so the
      * removed members are no longer needed.
      *
-     * @param version the slot of the {@link Reconfigure} that made them members
+     * @param version the slot of the {@link Reconfigure} that this value completes
      */
     record Settled(long version) implements Value {
         @Override

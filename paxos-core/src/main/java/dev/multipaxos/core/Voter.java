@@ -1,12 +1,12 @@
 package dev.multipaxos.core;
 
 /**
- * A voting member. A node is permanently bound to its storage: with another storage it has lost its promises, and
- * counts as a different node.
+ * A voting member. A node is permanently bound to its data directory, which is identified by a storage id. A node that
+ * starts with a different data directory has lost its promises, and therefore counts as a different node.
  *
  * @param node the node id, positive
- * @param storage the storage id; 0 for an initial member whose storage is not yet in the log
- * @param zone the failure domain; empty if members are counted individually
+ * @param storage the storage id; 0 for an initial member whose storage id is not yet in the log @param zone the failure
+ *     domain; empty if members are counted individually
  */
 public record Voter(int node, long storage, String zone) {
 

@@ -3,7 +3,8 @@ package dev.multipaxos.core;
 import java.util.List;
 
 /**
- * The voters for a range of slots, identified by seat ({@link Members}). Votes from other seats do not count.
+ * The voters for a range of slots. Each voter is identified by its seat, which is its index in {@link Members}. Votes
+ * from nodes outside this set do not count.
  *
  * @param seats one bit per voter
  * @param quorums the quorum sizes, in members or in zones
@@ -11,7 +12,7 @@ import java.util.List;
  */
 record VoterSet(long seats, Quorums quorums, List<Long> zones) {
 
-    /** Creates an electorate without zones. */
+    /** Creates a voter set without zones. */
     VoterSet(long seats, Quorums quorums) {
         this(seats, quorums, List.of());
     }
@@ -26,7 +27,10 @@ record VoterSet(long seats, Quorums quorums, List<Long> zones) {
         return count;
     }
 
-    /** Returns whether the votes can elect a leader for these slots, that is, intersect every phase-2 quorum. */
+    /**
+     * Returns whether the votes can elect a leader for these slots, that is, whether they intersect every phase-2
+     * quorum.
+     */
     boolean isPhase1Quorum(long votes) {
         if (!zones.isEmpty()) {
             return count(zones, votes) >= quorums.phase1();

@@ -17,14 +17,17 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts or decrypts the parts of one file, in order, with AES-256-GCM.
+ * Encrypts or decrypts one backup file with AES-256-GCM. A file is a sequence of parts, which are processed in order.
  *
- * <p>The file's key is an HMAC of its header, which contains a random salt. Every part therefore authenticates the
- * header, and a part cannot be moved to another file. The nonce is the part's number, so parts cannot be dropped or
- * reordered. The last part of a backup has no content and authenticates the end of the file. Not thread-safe.
+ * <p>Each file has its own key, which is an HMAC of the file's header. The header contains a random salt. A part can
+ * therefore be decrypted only if the header is unchanged and the part has not been moved from another file. The nonce
+ * is the part's number, so decryption fails if parts were dropped or reordered. The last part of a backup has no
+ * content and authenticates the end of the file. Not thread-safe.
  */
 final class BackupCipher {
-    /** An encrypted part begins with a slot in clear text, so that a log can be checked for gaps without the key. */
+    /**
+     * An encrypted part begins with a slot number in clear text, so that a log can be checked for gaps without the key.
+     */
     static final int SLOT_BYTES = Long.BYTES;
 
     private static final int TAG_BYTES = 16;
@@ -122,7 +125,10 @@ final class BackupCipher {
         return Bytes.wrap(part);
     }
 
-    /** {@return the content of a part of at least {@link #OVERHEAD_BYTES}; null if the part is not authentic} */
+    /**
+     * {@return the decrypted content of a part; null if the part is not authentic} The part must be at least {@link
+     * #OVERHEAD_BYTES} long.
+     */
     @Nullable
     Bytes decrypt(Bytes part) {
         try {

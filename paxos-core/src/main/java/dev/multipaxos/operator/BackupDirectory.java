@@ -10,9 +10,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory with backups and the log between them. In {@code backup-SLOT.paxos}, SLOT is the last slot of the backup.
- * In {@code log-SLOT.paxos}, SLOT is the first slot of the file. {@code PROGRESS} contains a {@link BackupProgress}.
- * Log files may overlap, and after a crash a log file may end in the middle of a part.
+ * A directory that holds backups, and log files with the slots between the backups. In {@code backup-SLOT.paxos}, SLOT
+ * is the last slot of the backup. In {@code log-SLOT.paxos}, SLOT is the first slot of the file. {@code PROGRESS}
+ * contains a {@link BackupProgress}. Log files may overlap, and after a crash a log file may end in the middle of a
+ * part (a checksummed block of the file).
  */
 record BackupDirectory(Path place) {
     private static final String EXTENSION = ".paxos";
@@ -62,8 +63,8 @@ record BackupDirectory(Path place) {
     }
 
     /**
-     * {@return the newest readable header of a backup} If no backup has one, this returns the newest readable header of
-     * a log file, or null.
+     * {@return the header of the newest backup whose header is readable} If no backup has a readable header, the log
+     * files are searched in the same way. The result is null if no file has a readable header.
      */
     @Nullable
     BackupHeader newestHeader() throws IOException {
@@ -78,7 +79,7 @@ record BackupDirectory(Path place) {
         return null;
     }
 
-    /** {@return the last readable slot of the newest log file that has any; 0 if there is none} */
+    /** {@return the last readable slot in the newest log file that has readable slots; 0 if there is no such file} */
     long lastSlot() throws IOException {
         List<Path> logs = logs();
         long last = 0;

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a file written by {@link BackupOutput}. Every part is verified before it is returned. */
+/**
+ * Reads a file written by {@link BackupOutput}. The file is a sequence of checksummed parts, and every part is verified
+ * before it is returned.
+ */
 final class BackupInput implements Closeable {
     static final long MAGIC =
             ByteBuffer.wrap("MPXBACK1".getBytes(StandardCharsets.US_ASCII)).getLong();
@@ -86,8 +89,8 @@ final class BackupInput implements Closeable {
     }
 
     /**
-     * Enables authentication and decryption of the following parts. Without keys, only the checksums of encrypted parts
-     * are verified.
+     * Enables authentication and decryption of the following parts. Without keys, encrypted parts are verified only
+     * against their checksums.
      */
     void unlock(@Nullable BackupKeys keys) throws IOException {
         BackupHeader.Encryption encryption = header.encryption();

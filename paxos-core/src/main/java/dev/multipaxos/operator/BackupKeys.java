@@ -5,15 +5,15 @@ import javax.crypto.SecretKey;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the keys that encrypt backups. The first two methods match those of {@code StorageKeys}, so the members'
- * storage keys can also be used for backups. Any thread may call the methods.
+ * Provides the keys that encrypt backups. The first two methods match those of {@code StorageKeys}, so the keys that
+ * encrypt the members' data directories can also be used for backups. Any thread may call the methods.
  */
 public interface BackupKeys {
 
     /**
      * Returns the id of the key for new files.
      *
-     * @return the key id; null makes the backup fail, because it cannot be encrypted
+     * @return the key id; if the result is null, the backup cannot be encrypted and fails
      * @throws IOException if the keys are not available
      */
     @Nullable
@@ -30,8 +30,8 @@ public interface BackupKeys {
     SecretKey key(String id) throws IOException;
 
     /**
-     * {@return whether unencrypted files are rejected} An attacker with write access to the backups could forge such
-     * files.
+     * {@return whether unencrypted files are rejected} The reason to reject them is that an attacker with write access
+     * to the backups could forge an unencrypted file.
      */
     default boolean requiresEncryption() {
         return false;

@@ -12,7 +12,7 @@ public final class BackupOptions {
         this.allowsStale = allowsStale;
     }
 
-    /** {@return options for an unencrypted backup that a quorum must confirm} */
+    /** {@return the default options} The backup is not encrypted, and a quorum must confirm that it is up to date. */
     public static BackupOptions defaults() {
         return new BackupOptions(null, false);
     }
@@ -28,10 +28,11 @@ public final class BackupOptions {
     }
 
     /**
-     * Sets whether a stale backup is allowed. This applies if no quorum confirms within the timeout that a member is up
-     * to date.
+     * Sets whether a stale backup is allowed. Normally a quorum confirms that the member to be copied is up to date.
+     * This option applies if no such confirmation arrives within the timeout.
      *
-     * @param allowed true to copy the member with the highest applied slot and mark the backup as stale; false to fail
+     * @param allowed if true, the member with the highest applied slot is copied and the backup is marked as stale; if
+     *     false, the backup fails
      * @return the modified copy
      */
     public BackupOptions withStaleAllowed(boolean allowed) {

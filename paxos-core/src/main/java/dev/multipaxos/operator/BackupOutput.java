@@ -8,9 +8,9 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a backup as a sequence of parts. Each part consists of its length, its bytes, and a checksum over the previous
- * checksum, the length and the bytes. The first part is the header, and an empty part ends the file. If a key is given,
- * a {@link BackupCipher} encrypts all parts in between.
+ * Writes a backup as a sequence of parts. Each part consists of its length, its bytes and a checksum. The checksum
+ * covers the length, the bytes and the previous part's checksum. The first part is the header, and an empty part ends
+ * the file. If a key is given, a {@link BackupCipher} encrypts all parts between the header and the empty part.
  */
 final class BackupOutput {
     private final DataOutputStream out;
@@ -26,12 +26,12 @@ final class BackupOutput {
         frame(encoded);
     }
 
-    /** Adds a part of a snapshot, which must not be empty. */
+    /** Adds a part of a snapshot. The part must not be empty. */
     void write(Bytes part) throws IOException {
         writeLog(part, 0);
     }
 
-    /** Adds a part of the log, which must not be empty. */
+    /** Adds a part of the log. The part must not be empty. */
     void writeLog(Bytes part, long lastSlot) throws IOException {
         frame(cipher == null ? part : cipher.encrypt(lastSlot, part));
     }

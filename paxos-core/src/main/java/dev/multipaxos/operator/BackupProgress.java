@@ -12,15 +12,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records the last slot that a backup directory is known to contain. A log file has no end marker while it grows, so
- * only this record reveals that the last log file was truncated or deleted. The record is stored as a log file without
- * parts, and therefore has the same checksums and authentication.
+ * only this record reveals that the last log file was truncated or deleted. The record is stored as a log file that has
+ * a header but no content, so it is checksummed and authenticated like any log file.
  *
  * @param slot the last slot that was durably stored in the directory
- * @param completeMillis every command that was acknowledged before this time is in the slots up to {@code slot}
+ * @param completeMillis the time up to which the directory is complete: the slots up to {@code slot} contain every
+ *     command that was acknowledged before this time
  */
 record BackupProgress(long slot, long completeMillis) {
 
-    /** {@return the progress that a backup represents without any log files} */
+    /** {@return the progress of a directory that holds only this backup and no log files} */
     static BackupProgress of(BackupHeader backup) {
         return new BackupProgress(
                 backup.slot(),

@@ -27,7 +27,7 @@ public record BackupReport(List<File> files, List<Slots> restorable, List<String
      * The result for one file.
      *
      * @param path the file
-     * @param isLog whether the file contains part of the log instead of a snapshot
+     * @param isLog true if the file contains part of the log, and false if it contains a snapshot
      * @param slots the slot of the snapshot, or the readable slots of the log; null if there are none
      * @param keyId the id of the encryption key; empty if the file is not encrypted
      * @param problem a description of the problem; empty if the file is intact
@@ -48,12 +48,13 @@ public record BackupReport(List<File> files, List<Slots> restorable, List<String
     }
 
     /**
-     * Verifies every byte of a backup. A corrupt file does not stop the verification. A directory may be in use by
-     * {@link Operator#follow} at the same time.
+     * Verifies every byte of a backup. A corrupt file does not stop the verification. A directory can be verified while
+     * {@link Operator#follow} is writing to it.
      *
      * @param backup a backup file, a directory maintained by {@code follow}, or a directory of files whose names end
      *     with {@code .paxos}
-     * @param keys the keys that decrypt and authenticate encrypted files, or null to verify only their checksums
+     * @param keys the keys that decrypt and authenticate encrypted files; if null, only the checksums of such files are
+     *     verified
      * @return the result
      * @throws IOException if the directory cannot be listed
      */

@@ -25,7 +25,7 @@ final class BackupSource implements RestoreSource {
     private final @Nullable BackupKeys keys;
     private final List<String> warnings = new ArrayList<>();
     private List<Path> logs = List.of();
-    private long expectedSlot; // The directory is known to have contained this slot.
+    private long expectedSlot; // The highest slot that the directory is known to have contained.
     private long completeMillis;
     private boolean hasProgress;
     private String unproven = ""; // The reason why the end of the log cannot be trusted, or empty.
@@ -43,8 +43,8 @@ final class BackupSource implements RestoreSource {
     }
 
     /**
-     * Opens a backup file, or the newest intact backup in a directory that is not later than the given slot and time.
-     * The backup is read completely.
+     * Opens a backup file or a directory. In a directory, this method selects the newest intact backup that is not
+     * later than the given slot and time. The backup is read completely.
      *
      * @throws IOException if there is no such backup
      */
@@ -75,7 +75,8 @@ final class BackupSource implements RestoreSource {
 
     private static BackupSource open(
             BackupDirectory directory, long upToSlot, long upToMillis, @Nullable BackupKeys keys) throws IOException {
-        // Read the progress record first, because the log keeps growing if the directory is in use.
+        // Read the progress record before the log files. If the directory is in use, a record that is read later could
+        // refer to slots that were added after the log files were read.
         FileCheck progress = directory.checkProgress(keys);
         List<Path> backups = directory.backups();
         List<String> skipped = new ArrayList<>();
@@ -102,7 +103,8 @@ final class BackupSource implements RestoreSource {
         try (BackupInput in = BackupInput.open(backup)) {
             return in.header().slot() > slot || in.header().logTimeMillis() > millis;
         } catch (IOException e) {
-            return BackupDirectory.slotOf(backup) > slot; // If this is false, the caller reports the unreadable file.
+            // If the result is false, the caller reports the unreadable file.
+            return BackupDirectory.slotOf(backup) > slot;
         }
     }
 
@@ -127,7 +129,9 @@ final class BackupSource implements RestoreSource {
      */
     static String progressProblem(BackupDirectory directory, @Nullable FileCheck progress, BackupHeader backup)
             throws IOException {
-        if (progress == null) { // Earlier versions wrote no progress record, but they did not encrypt either.
+        // Earlier versions wrote no progress record. They did not support encryption, so only unencrypted logs may lack
+        // the record.
+        if (progress == null) {
             return backup.keyId().isEmpty() || directory.logs().isEmpty()
                     ? ""
                     : directory.progress() + " is missing, so the end of the encrypted log cannot be authenticated";
@@ -251,7 +255,8 @@ final class BackupSource implements RestoreSource {
         }
 
         /**
-         * Passes the file's slots that continue the log to the visitor. {@return whether the visitor wants more slots}
+         * Reads one file, and gives the visitor each slot that directly follows the slots visited so far. {@return
+         * whether the visitor wants more slots}
          */
         boolean read(Path file) throws IOException {
             isLastDamaged = false;
@@ -281,7 +286,8 @@ final class BackupSource implements RestoreSource {
             } catch (IOException e) {
                 if (isVisiting) {
                     throw e;
-                    // Truncation is detected as a gap or through the progress record.
+                    // A truncated file is not reported here. Its missing slots are detected as a gap or through the
+                    // progress record.
                 } else if (!(e instanceof EOFException)) {
                     problems.add(FileCheck.describe(file, e));
                     damagedFrom = Math.max(damagedFrom, unread);

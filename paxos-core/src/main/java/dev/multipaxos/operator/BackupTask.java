@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
  * Takes one backup of a cluster. Owned by one thread.
  *
  * <ol>
- *   <li>Every responding member with a state machine is asked to pass a read barrier, which needs a quorum.
- *   <li>The healthiest member that has passed it takes a snapshot, which is copied.
- *   <li>If that member fails, the backup starts over without it.
+ *   <li>Every responding member that has a state machine is asked to pass a read barrier. A member passes once a quorum
+ *       has confirmed that the member has all acknowledged commands.
+ *   <li>The healthiest member that has passed the barrier takes a snapshot, and that snapshot is copied.
+ *   <li>If that member fails, the backup starts over with the remaining members.
  * </ol>
  */
 final class BackupTask {
@@ -57,7 +58,10 @@ final class BackupTask {
         }
     }
 
-    /** Writes to a stream. A stream cannot be rewound, so there is no failover after its first byte. */
+    /**
+     * Writes to a stream. A stream cannot be rewound, so the backup cannot fail over to another member once the first
+     * byte has been written.
+     */
     Taken toStream(OutputStream out) throws IOException {
         return write(out, null);
     }
@@ -130,7 +134,8 @@ final class BackupTask {
     private List<Entry> candidates() throws IOException {
         List<Entry> sources;
         try {
-            // After a failure, the failed member may respond first, so the other members get the full timeout.
+            // After a failed copy, wait up to the full timeout for the other members, because the failed member may be
+            // the first to respond.
             sources = probe.sources(id -> !failed.isEmpty() && !failed.containsKey(id));
         } catch (PaxosException.Unavailable e) {
             throw failed.isEmpty() ? e : new PaxosException.Unavailable(e.getMessage() + failedCopies());

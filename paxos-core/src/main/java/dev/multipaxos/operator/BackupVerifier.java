@@ -10,7 +10,10 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Produces one {@link BackupReport}: checks each file, then the continuity of the log between the backups. */
+/**
+ * Produces one {@link BackupReport}. The verifier first checks each file, and then checks that the log between the
+ * backups has no gaps.
+ */
 final class BackupVerifier {
     private final @Nullable BackupKeys keys;
     private final List<BackupReport.File> files = new ArrayList<>();
@@ -41,7 +44,8 @@ final class BackupVerifier {
     }
 
     private void checkDirectory(BackupDirectory directory) throws IOException {
-        // Read the progress record first, because the log keeps growing if the directory is in use.
+        // Read the progress record before the log files. If the directory is in use, a record that is read later could
+        // refer to slots that were added after the log files were read.
         FileCheck progress = directory.checkProgress(keys);
         for (Path file : directory.files("")) {
             checkFile(file, false);
@@ -114,7 +118,8 @@ final class BackupVerifier {
         }
         List<Slots> ranges = restorable();
         for (int i = 0; i < ranges.size(); i++) {
-            // The backup that starts the next range covers its own slot. The log may not have reached that slot yet.
+            // The log only has to reach the slot before the next range, because a backup covers that range's first
+            // slot. If the log has not been copied that far yet, it only has to reach the expected slot.
             long end =
                     i + 1 < ranges.size() ? Math.min(expected, ranges.get(i + 1).first() - 1) : expected;
             if (ranges.get(i).last() < end) {

@@ -36,6 +36,7 @@ import java.util.function.Predicate;
  * <p>Up to a limit, all subsets of the parts are tried. Above the limit, the subsets are: none, all, all but one, each
  * single part, each prefix, and some random subsets.
  */
+@SuppressWarnings("exports") // Public only for tests in other packages.
 public final class CrashStates {
     /**
      * Limits the number of subsets that are tried.

@@ -12,6 +12,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Test records, and helpers that append and replay them. */
+@SuppressWarnings({"exports", "missing-explicit-ctor"}) // Public only for tests in other packages.
 public final class Fixture {
     public static final int NODE = 7;
     public static final Bytes FOUNDING = Bytes.utf8("three founders");

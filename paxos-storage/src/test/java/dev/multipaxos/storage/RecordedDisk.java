@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** An in-memory directory that records all changes in order, for {@link CrashStates}. */
+@SuppressWarnings("exports") // Public only for tests in other packages.
 public final class RecordedDisk implements Disk {
 
     /** The content of a file, independent of its name. */

@@ -6,6 +6,7 @@ import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.filter.ClassFilter;
+import japicmp.model.AccessModifier;
 import japicmp.model.JApiBehavior;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
@@ -25,6 +26,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
+import javassist.CtClass;
+import javassist.Modifier;
+import javassist.NotFoundException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -124,6 +128,9 @@ class PublicApiTest {
         List<String> breaks = new ArrayList<>();
         for (JApiClass type : compared) {
             String name = type.getFullyQualifiedName();
+            if (wasNestedInHiddenInterface(type)) {
+                continue;
+            }
             note(breaks, name, compatible, type);
             Optional<String> superclass = type.getSuperclass().getOldSuperclassName();
             if (!superclass.equals(RECORD)) { // a record may become a class, which is easier to extend
@@ -133,13 +140,31 @@ class PublicApiTest {
                     .forEach(each ->
                             note(breaks, name + " implements " + each.getFullyQualifiedName(), compatible, each));
             type.getFields().forEach(each -> note(breaks, name + "." + each.getName(), compatible, each));
-            type.getConstructors().forEach(each -> noteBehavior(breaks, name, compatible, each));
+            type.getConstructors().stream()
+                    .filter(each -> !wasPackagePrivate(each))
+                    .forEach(each -> noteBehavior(breaks, name, compatible, each));
             type.getMethods().forEach(each -> {
                 noteBehavior(breaks, name, compatible, each);
                 note(breaks, name + "." + each.getName() + ", its result", compatible, each.getReturnType());
             });
         }
         return breaks;
+    }
+
+    /** japicmp also reports package-private constructors, which no application could call. */
+    private static boolean wasPackagePrivate(JApiBehavior constructor) {
+        return constructor.getAccessModifier().getOldModifier().equals(Optional.of(AccessModifier.PACKAGE_PROTECTED));
+    }
+
+    /** A member of an interface is implicitly public, but no application could name it if the interface was not. */
+    private static boolean wasNestedInHiddenInterface(JApiClass type) {
+        try {
+            CtClass outer =
+                    type.getOldClass().isPresent() ? type.getOldClass().get().getDeclaringClass() : null;
+            return outer != null && outer.isInterface() && Modifier.isPackage(outer.getModifiers());
+        } catch (NotFoundException e) {
+            throw new AssertionError("the enclosing class of " + type.getFullyQualifiedName() + " is missing", e);
+        }
     }
 
     private static void noteBehavior(

@@ -101,7 +101,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
                         "`restore` has not read the last {} of the {} bytes of the snapshot of slot {}. If"
                                 + " the restored state lacks their contents, correct `restore` and start the node"
                                 + " again: until then the node keeps the log and the previous snapshot, as far as"
-                                + " Retention.unprovedBytes allows. If the state is complete, make `restore` read to"
+                                + " Retention.unverifiedSnapshotLogBytes allows. If the state is complete, make `restore` read to"
                                 + " the end of the stream",
                         restored.unreadBytes(),
                         id.bytes(),

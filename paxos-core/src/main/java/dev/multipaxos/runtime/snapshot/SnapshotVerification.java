@@ -105,7 +105,7 @@ final class SnapshotVerification {
         long usual = retention.snapshotEveryBytes() + retention.keepBytes();
         long most = proved ? usual : usual + retention.unverifiedSnapshotLogBytes();
         if (position - begunPosition > most) {
-            end("more than " + most + " bytes of log have accumulated (Retention.unprovedBytes is "
+            end("more than " + most + " bytes of log have accumulated (Retention.unverifiedSnapshotLogBytes is "
                     + retention.unverifiedSnapshotLogBytes() + ")");
         }
     }

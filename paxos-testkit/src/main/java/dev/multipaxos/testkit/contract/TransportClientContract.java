@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The overridable settings and the client tests of {@link TransportContract}. Extend that class instead of this one.
+ * Holds the overridable settings and the client tests that {@link TransportContract} inherits. To test a transport,
+ * extend {@code TransportContract}, not this class.
  */
 @Timeout(120)
 public abstract class TransportClientContract {
@@ -49,7 +50,7 @@ public abstract class TransportClientContract {
      * Creates a transport.
      *
      * @param node the id of the node that will use it
-     * @return an unstarted transport that can reach the others created in the same test
+     * @return an unstarted transport that can reach the other transports created in the same test
      * @throws Exception if it cannot be created
      */
     protected abstract Transport newTransport(int node) throws Exception;
@@ -93,8 +94,8 @@ public abstract class TransportClientContract {
     }
 
     /**
-     * Identifies threads that started with the transport but do not belong to it, such as a library's process-wide
-     * thread.
+     * Returns whether a thread may keep running after the transport is closed. Override this method for a thread that
+     * starts together with the transport but does not belong to it, such as a process-wide thread of a library.
      *
      * @param thread a thread that exists after {@link Transport#close} and did not exist before {@link Transport#start}
      * @return whether the thread may outlive the transport; false by default
@@ -108,9 +109,10 @@ public abstract class TransportClientContract {
      *
      * @param port the port returned by the node's {@link Transport#start}
      * @param hello the first frame from the client
-     * @param frames receives the node's frames, except its hello, on any thread; while it blocks, the client stops
-     *     reading
-     * @return the connection, not yet admitted; it need not detect a rejection
+     * @param frames a callback that receives every frame from the node except the node's handshake frame. The callback
+     *     may be called on any thread. While the callback blocks, the client stops reading.
+     * @return the connection, which the node has not admitted yet. The client need not detect that the node has
+     *     rejected it.
      * @throws Exception if the client cannot connect
      */
     protected TransportClient dialAsClient(int port, Bytes hello, Consumer<Bytes> frames) throws Exception {
@@ -118,8 +120,8 @@ public abstract class TransportClientContract {
     }
 
     /**
-     * Returns whether the transport overrides {@link Transport#disconnect}. If not, those tests are reported as
-     * aborted.
+     * Returns whether the transport overrides {@link Transport#disconnect}. If this method returns false, the tests of
+     * {@code disconnect} are reported as aborted.
      *
      * @return whether disconnecting is supported; false by default
      */
@@ -128,7 +130,8 @@ public abstract class TransportClientContract {
     }
 
     /**
-     * Returns whether the transport overrides {@link Transport#ask}. If not, those tests are reported as aborted.
+     * Returns whether the transport overrides {@link Transport#ask}. If this method returns false, the tests of {@code
+     * ask} are reported as aborted.
      *
      * @return whether one-shot requests are supported; false by default
      */
@@ -154,7 +157,7 @@ public abstract class TransportClientContract {
         return node;
     }
 
-    /** Connects a client and waits until the node has checked its handshake. */
+    /** Connects a client and waits until the node has checked the client's handshake. */
     private TransportClient client(ContractNode node, Consumer<Bytes> frames) throws Exception {
         int before = node.count(HANDSHAKE_RECEIVED, 0);
         TransportClient client = dialAsClient(node.port(), ContractNode.handshakeFrame(0), frames);
@@ -327,7 +330,8 @@ public abstract class TransportClientContract {
     }
 
     /**
-     * Sends from a separate thread to a receiver that does not read. Sending must not block and must eventually fail.
+     * Sends from a separate thread to a receiver that does not read. No send may block, and the transport must
+     * eventually refuse a frame.
      */
     final void offerUntilRefused(String rule, ContractNode from, Offer offer) throws InterruptedException {
         Bytes body = Bytes.wrap(new byte[64 * 1024]);

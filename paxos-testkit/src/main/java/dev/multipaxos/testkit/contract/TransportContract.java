@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the guarantees of {@link Transport} with several nodes in one process. Its superclass {@link
- * TransportClientContract} has the client tests and the other overridable methods. Extend this class to verify your own
- * transport:
+ * Tests the guarantees of {@link Transport} with several nodes in one process. The superclass {@link
+ * TransportClientContract} contains the client tests and the methods that you can override. To verify your own
+ * transport, extend {@code TransportContract}:
  *
  * <pre>{@code
  * class MyTransportTest extends TransportContract {
@@ -42,8 +42,8 @@ import org.junit.jupiter.api.Timeout;
  * }</pre>
  *
  * <p>A transport may lose frames, so the tests resend a frame until it arrives. If your transport reconnects with a
- * long backoff, configure it to reconnect within a second or two here. Each failure message begins with the rule of the
- * contract that was violated.
+ * long backoff, configure it for these tests so that it reconnects within a second or two. Each failure message begins
+ * with the rule that the transport violated.
  */
 @Timeout(120)
 public abstract class TransportContract extends TransportClientContract {
@@ -64,7 +64,7 @@ public abstract class TransportContract extends TransportClientContract {
         return queued;
     }
 
-    /** Sends a frame until it has arrived. */
+    /** Sends a frame repeatedly until it has arrived. */
     private static void deliver(String rule, ContractNode from, ContractNode to, Bytes frame) {
         to.awaitResending(
                 rule,
@@ -90,7 +90,10 @@ public abstract class TransportContract extends TransportClientContract {
         }
     }
 
-    /** Returns the received frames as a set, because slow frames were resent. */
+    /**
+     * Returns the received frames as a set. The tests resend a frame that is slow to arrive, so a frame may have
+     * arrived more than once.
+     */
     private static Set<Bytes> receivedFrames(ContractNode from, ContractNode to) {
         return new HashSet<>(to.frames(PEER, from.id));
     }
@@ -385,7 +388,7 @@ public abstract class TransportContract extends TransportClientContract {
         return from.transport.sendBulk(to.id, frame.slice(0, cut), frame.slice(cut, frame.length() - cut));
     }
 
-    /** Sends a bulk frame until it has arrived. */
+    /** Sends a bulk frame repeatedly until it has arrived. */
     private static void deliverBulk(String rule, ContractNode from, ContractNode to, Bytes frame) {
         to.awaitResending(
                 rule,
@@ -458,7 +461,8 @@ public abstract class TransportContract extends TransportClientContract {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
-        Bytes passes = Bytes.wrap(new byte[80 * 1024]); // more than the space left after a bulk frame was rejected
+        // too large to fit in the bulk queue once that queue has rejected a frame
+        Bytes passes = Bytes.wrap(new byte[80 * 1024]);
         two.stall();
         deliverBulk("onBulk: receives a frame from an admitted node", one, two, Bytes.utf8("first"));
         try {

@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * A fake cluster whose members share their state in memory and can misbehave towards a client. A command is a string.
  * It is recorded when it is executed, and its result is the string followed by the number of commands executed so far.
  */
+@SuppressWarnings("exports") // Public only for tests in other packages.
 public final class FakeCluster implements AutoCloseable {
 
     /** How a member responds to requests. */

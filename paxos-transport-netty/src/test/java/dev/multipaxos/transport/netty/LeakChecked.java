@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.slf4j.LoggerFactory;
 
 /** Captures the log of each test, and fails the test if Netty reports a buffer leak. */
+@SuppressWarnings({"exports", "missing-explicit-ctor"}) // Public only for tests in other packages.
 public abstract class LeakChecked {
 
     private static final List<String> LEAKS = new CopyOnWriteArrayList<>();

@@ -19,7 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /** An event loop that runs on the test's thread, with a clock that advances only while the test runs the loop. */
-@SuppressWarnings("FutureReturnValueIgnored") // A task that fails throws into the test.
+// A task that fails throws into the test. The class is public only for tests in other packages.
+@SuppressWarnings({"FutureReturnValueIgnored", "exports", "missing-explicit-ctor"})
 public final class ManualLoop extends AbstractEventExecutor implements EventLoop {
 
     /** The clock overflows after a minute, as {@link System#nanoTime} may. */

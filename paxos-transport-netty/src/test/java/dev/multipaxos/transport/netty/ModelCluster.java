@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * table. The test decides when a proposed command is chosen and whether its response arrives. A command is a text, and
  * its result is the same text. A member's id is also its port.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A task that fails throws into the test.
+// A task that fails throws into the test. The class is public only for tests in other packages.
+@SuppressWarnings({"FutureReturnValueIgnored", "exports"})
 public final class ModelCluster {
 
     public static final List<Integer> MEMBERS = List.of(1, 2, 3);

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * The runtime of a {@link PaxosClient} or a {@link HostClient} with default timeouts, connected to a {@link
  * ModelCluster}. It runs only while the test runs {@link #loop}. Closing it checks for leaks.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A watch observes its own calls.
+// A watch observes its own calls. The class is public only for tests in other packages.
+@SuppressWarnings({"FutureReturnValueIgnored", "exports"})
 public final class SteppedClient implements AutoCloseable {
 
     public enum Kind {

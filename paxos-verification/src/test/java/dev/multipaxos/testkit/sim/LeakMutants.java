@@ -61,16 +61,30 @@ final class LeakMutants {
                         "calls/PendingReads",
                         "ANSWERED_QUESTION_KEPT",
                         "a read index request is kept after it has been answered",
-                        "inFlight.remove(token);\n" + "        if (readIndexRound != null) {\n"
-                                + "            answered(readIndexRound",
-                        "inFlight.get(token);\n" + "        if (readIndexRound != null) {\n"
-                                + "            answered(readIndexRound"),
+                        """
+                        inFlight.remove(token);
+                                if (readIndexRound != null) {
+                                    answered(readIndexRound\
+                        """,
+                        """
+                        inFlight.get(token);
+                                if (readIndexRound != null) {
+                                    answered(readIndexRound\
+                        """),
                 runtime(
                         "calls/PendingReads",
                         "REFUSED_QUESTION_KEPT",
                         "a read index request is kept after it has been rejected",
-                        "inFlight.remove(token);\n" + "        if (readIndexRound != null) {\n" + "            waiting",
-                        "inFlight.get(token);\n" + "        if (readIndexRound != null) {\n" + "            waiting"),
+                        """
+                        inFlight.remove(token);
+                                if (readIndexRound != null) {
+                                    waiting\
+                        """,
+                        """
+                        inFlight.get(token);
+                                if (readIndexRound != null) {
+                                    waiting\
+                        """),
                 runtime(
                         "calls/Batcher",
                         "WAITING_BYTES_CREEP",

@@ -19,26 +19,43 @@ final class NettyMutants {
                                 "LOST_CALL_COUNTS_AS_REFUSED",
                                 "a client forgets that a command was sent when its connection is lost",
                                 "void lost() {\n" + "        inFlight = false;",
-                                "void lost() {\n" + "        submissions--;\n" + "        inFlight = false;")
+                                """
+                                void lost() {
+                                        submissions--;
+                                        inFlight = false;\
+                                """)
                         .foundBy(FAULTY_NETWORK),
                 netty(
                                 "client/CommandCalls",
                                 "RESENT_UNDER_ANOTHER_NUMBER",
                                 "a command that a client resends after a lost connection gets a new"
                                         + " sequence number",
-                                "call.lost();\n" + "            resend = true;\n" + "        });\n" + "    }\n" + "\n"
-                                        + "    /** Handles a disconnect. A pending request to close the session can no longer get a response. */",
-                                "session.remove(call);\n" + "            waiting.add(call);\n" + "        });\n"
-                                        + "    }\n" + "\n"
-                                        + "    /** Handles a disconnect. A pending request to close the session can no longer get a response. */")
+                                """
+                                call.lost();
+                                            resend = true;
+                                        });
+                                    }
+
+                                    /** Handles a disconnect. A pending request to close the session can no longer get a response. */\
+                                """,
+                                """
+                                session.remove(call);
+                                            waiting.add(call);
+                                        });
+                                    }
+
+                                    /** Handles a disconnect. A pending request to close the session can no longer get a response. */\
+                                """)
                         .foundBy(FAULTY_NETWORK),
                 netty(
                                 "client/routing/ClientRuntime",
                                 "SENT_ONCE_IS_NEVER_SENT",
                                 "a command that was sent once is reported as not executed when it times out",
-                                "call.submissions() > 0) {\n"
-                                        + "            call.fail(new PaxosException.OutcomeUnknown(\n"
-                                        + "                    \"no response before the deadline: the command was sent and may be executed, now or\"",
+                                """
+                                call.submissions() > 0) {
+                                            call.fail(new PaxosException.OutcomeUnknown(
+                                                    "no response before the deadline: the command was sent and may be executed, now or"\
+                                """,
                                 "call.submissions() > 1) {\n"
                                         + "            call.fail(new PaxosException.OutcomeUnknown(\"no response before the deadline: the command was sent and may be executed, now or\"")
                         .foundBy(FAULTY_NETWORK));

@@ -120,9 +120,11 @@ final class OuterMutants {
                         "TORN_TAIL_REFUSED",
                         "a torn tail is treated as corruption",
                         "LOG.info(\"{}: truncated {} bytes at {}: an unfinished write\", scan.path(), dataEnd - end, end);",
-                        "if (dataEnd != end) {\n"
-                                + "                throw StorageErrors.damaged(scan.path(), end, \"the record is not what was written\", null);\n"
-                                + "            }"),
+                        """
+                        if (dataEnd != end) {
+                                        throw StorageErrors.damaged(scan.path(), end, "the record is not what was written", null);
+                                    }\
+                        """),
                 storage(
                         "format/SegmentScan",
                         "CRC_NOT_CHECKED",

@@ -149,10 +149,13 @@ final class RuntimeMutants {
                         "RETRIED_UNDER_A_NEW_NUMBER",
                         "a retried command gets a new sequence number",
                         "            long floor = Math.min(",
-                        "            if (call.submissions() > 0 && session.hasCapacity()) {\n"
-                                + "                call.numbered(session.id(), session.next());\n"
-                                + "                session.add(call);\n" + "            }\n"
-                                + "            long floor = Math.min("),
+                        """
+                                    if (call.submissions() > 0 && session.hasCapacity()) {
+                                        call.numbered(session.id(), session.next());
+                                        session.add(call);
+                                    }
+                                    long floor = Math.min(\
+                        """),
                 session(
                         "ClientSession",
                         "ANSWER_TO_ANOTHER_CALL",
@@ -188,9 +191,11 @@ final class RuntimeMutants {
                         "REFUSED_AND_PROPOSED",
                         "a forward is rejected although its commands have been proposed",
                         "public void proposed(int proposedBytes) {}",
-                        "public void proposed(int proposedBytes) {\n"
-                                + "            outbox.send(from, new ControlMessage.ForwardRefused(id, false, 0));\n"
-                                + "        }"),
+                        """
+                        public void proposed(int proposedBytes) {
+                                    outbox.send(from, new ControlMessage.ForwardRefused(id, false, 0));
+                                }\
+                        """),
                 runtime(
                         "calls/ProposeCall",
                         "OWN_CALL_NEVER_LEFT",
@@ -208,10 +213,18 @@ final class RuntimeMutants {
                         "calls/ClientService",
                         "OVERLOADED_AND_PROPOSED",
                         "a client's commands are rejected for overload but still proposed",
-                        "            send(client, results);\n" + "            return;\n" + "        }\n"
-                                + "        BatchSplitter",
-                        "            send(client, results);\n" + "            commands.rewind();\n" + "        }\n"
-                                + "        BatchSplitter"),
+                        """
+                                    send(client, results);
+                                    return;
+                                }
+                                BatchSplitter\
+                        """,
+                        """
+                                    send(client, results);
+                                    commands.rewind();
+                                }
+                                BatchSplitter\
+                        """),
                 runtime(
                         "calls/ClientQueries",
                         "CLIENTS_READ_WHAT_IS_THERE",

@@ -88,7 +88,7 @@ public final class Callbacks {
         loopThread = Thread.currentThread();
     }
 
-    /** Queues a finished call. The caller must hold the {@code calls} lock. */
+    /** Queues a finished call. The caller must hold the lock on {@link #calls}. */
     void add(Ended call) {
         ended.add(call);
     }
