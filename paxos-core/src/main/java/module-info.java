@@ -2,7 +2,7 @@
  * The replication library: the API for applications ({@link dev.multipaxos}), the interfaces for transport and storage
  * implementations ({@link dev.multipaxos.spi}), and the pure protocol ({@link dev.multipaxos.core}).
  */
-@SuppressWarnings("module") // The targets of the qualified exports are compiled after this module.
+@SuppressWarnings("module") // The modules in the qualified exports are compiled after this module.
 module dev.multipaxos {
     requires static transitive org.jspecify;
     requires static jdk.jfr; // A custom runtime image may omit this module.

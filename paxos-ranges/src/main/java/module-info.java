@@ -1,4 +1,4 @@
-/** A sorted map with transactions over many groups: {@link dev.multipaxos.ranges.Ranges}. */
+/** A transactional sorted map whose keys are spread over many groups. See {@link dev.multipaxos.ranges.Ranges}. */
 module dev.multipaxos.ranges {
     requires static transitive org.jspecify;
     requires transitive dev.multipaxos;

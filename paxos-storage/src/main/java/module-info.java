@@ -1,5 +1,5 @@
 /** Stores the journal (write-ahead log) on a local disk: {@link dev.multipaxos.storage.FileStorage}. */
-@SuppressWarnings("module") // The simulator, which provides its own disk, is compiled after this module.
+@SuppressWarnings("module") // The test kit, to which two packages are exported, is compiled after this module.
 module dev.multipaxos.storage {
     requires static transitive org.jspecify;
     requires transitive dev.multipaxos;

@@ -1,4 +1,7 @@
-/** Multipaxos over TCP: the transport between nodes, which serves clients on the same port, and the client. */
+/**
+ * Multipaxos over TCP. This module contains the transport between nodes, and the client. A node serves other nodes and
+ * clients on the same port.
+ */
 module dev.multipaxos.transport.netty {
     requires transitive dev.multipaxos;
     requires io.netty.buffer;

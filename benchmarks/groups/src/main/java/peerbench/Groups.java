@@ -5,10 +5,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One process's members of the system under test, one per group. Groups are numbered from 0 and count their commands.
+ * The part of the system under test that runs in one process: one member of each group. Groups are numbered from 0, and
+ * each group counts the commands that it executes.
  */
 interface Groups extends AutoCloseable {
-    /** Creates the groups. Called once, concurrently in each of the three initial members. */
+    /**
+     * Creates the groups. Each of the three initial processes calls this method once, and the calls run concurrently.
+     */
     default void create() throws Exception {}
 
     /** Reopens the groups after a restart, if the system does not do so itself. */
@@ -29,7 +32,8 @@ interface Groups extends AutoCloseable {
     }
 
     /**
-     * Identifies a process. Ids start at 1. The initial members use the first three ports, and a new member the fourth.
+     * Identifies a process. Ids start at 1. The initial members use the first three ports, and a new member uses the
+     * fourth port.
      */
     record Place(int id, List<Integer> ports, Path folder) {
         static final String LOOPBACK = "127.0.0.1";

@@ -35,7 +35,10 @@ final class GroupsCluster implements AutoCloseable {
         Files.createDirectories(folder);
     }
 
-    /** Finds free ports below Linux's ephemeral range, so that no outgoing connection can take one during a restart. */
+    /**
+     * Finds free ports below Linux's ephemeral range, so that no outgoing connection can take a process's port while
+     * that process restarts.
+     */
     private static List<Integer> freePorts() throws IOException {
         List<Integer> free = new ArrayList<>();
         for (int port = ThreadLocalRandom.current().nextInt(24_000, 32_000);
@@ -112,7 +115,10 @@ final class GroupsCluster implements AutoCloseable {
         return askEach(rank -> line);
     }
 
-    /** Sends a request to every process before it waits for a response. Both are in the order of {@link #ids}. */
+    /**
+     * Sends a request to every process, and only then waits for the responses. The requests and the responses are in
+     * the order of {@link #ids}.
+     */
     List<Map<String, String>> askEach(IntFunction<String> lines) throws Exception {
         List<Integer> ids = ids();
         for (int rank = 0; rank < ids.size(); rank++) {
@@ -148,7 +154,10 @@ final class GroupsCluster implements AutoCloseable {
         return ids().stream().mapToLong(id -> bytes(data(id).toFile())).max().orElseThrow();
     }
 
-    /** Uses {@link File}, which reports a length of 0 for a concurrently deleted file instead of throwing. */
+    /**
+     * Returns the size of a file or directory. Uses {@link File} because that class does not throw if a file is deleted
+     * concurrently; it reports a length of 0.
+     */
     private static long bytes(File file) {
         File[] inside = file.listFiles();
         return inside == null

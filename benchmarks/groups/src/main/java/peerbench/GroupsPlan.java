@@ -32,8 +32,8 @@ record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Map<String, St
             "results", "target/results.txt");
 
     /**
-     * Parses the arguments before any process starts. Throws an {@link IllegalArgumentException} that names an invalid
-     * one.
+     * Parses the arguments before any process starts. If an argument is invalid, throws an {@link
+     * IllegalArgumentException} whose message identifies the argument.
      */
     static GroupsPlan parse(List<String> words) {
         Map<String, String> settings = new TreeMap<>(DEFAULTS);

@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Measures each system once per round and prints the medians. Exits with status 1 if a step of a node or a host failed,
- * and with 2 if the arguments are invalid. A failed step of JRaft is recorded as a result, not as an error.
+ * Measures each system once per round and prints the medians. Exits with status 1 if a benchmark step failed on a
+ * Multipaxos system ({@code node} or {@code host}), and with status 2 if the arguments are invalid. A step that fails
+ * on JRaft is recorded as a result, not as an error.
  */
 public final class GroupsRunner {
     private GroupsRunner() {}

@@ -61,8 +61,8 @@ final class GroupsSteps {
     }
 
     /**
-     * Collects the outcomes of the requests since the last call. They are lost if a process exits before reporting
-     * them.
+     * Collects the outcomes of the requests that have completed since this method was last called. If a process exits
+     * before it reports its outcomes, those outcomes are lost.
      */
     private void tally(Map<String, String> row) throws Exception {
         List<Map<String, String>> tallies = cluster.askAll("tally");
@@ -127,8 +127,8 @@ final class GroupsSteps {
         double warmUp = plan.number("warmup") / (warm ? 4 : 1);
         warm = true;
         allow(warmUp + plan.number("measure"));
-        // Leadership moves under load, so the load is redistributed periodically, the last time just before the
-        // measurement.
+        // Leadership moves under load, so the load is periodically redistributed to the current leaders. The last
+        // redistribution happens just before the measurement.
         double lead = Math.min(1, warmUp);
         for (double until = now() + warmUp - lead; now() < until; ) {
             begin(groups);
@@ -232,7 +232,7 @@ final class GroupsSteps {
 
     /**
      * Writes until each group has chosen a command. Multipaxos members forward commands to their leader. With JRaft,
-     * every process must try.
+     * only the leader accepts a command, so every process is asked to write to every group.
      */
     private void untilChosen(List<Integer> groups) throws Exception {
         Set<Integer> left = new TreeSet<>(groups);

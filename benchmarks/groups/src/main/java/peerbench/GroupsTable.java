@@ -8,7 +8,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Prints a table for each step, with medians over the rounds and their ratios to those of {@code node}. */
+/**
+ * Prints a table for each step. The table shows each system's medians over the rounds, and compares them with the
+ * medians of the {@code node} system.
+ */
 final class GroupsTable {
     static final String GAVE_UP = "gaveup";
 

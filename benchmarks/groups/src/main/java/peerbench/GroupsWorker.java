@@ -36,8 +36,8 @@ public final class GroupsWorker {
     }
 
     /**
-     * The arguments are the system, the process's id, all ports, its data directory and its resident memory limit in
-     * MiB.
+     * The arguments are the system, this process's id, the ports of all processes, this process's data directory and
+     * its limit on resident memory in MiB.
      */
     public static void main(String[] words) {
         try {
@@ -130,7 +130,8 @@ public final class GroupsWorker {
     }
 
     /**
-     * Writes once to each given group that accepts commands in this process. Returns the groups that chose the command.
+     * Writes one command to each given group for which this process accepts commands. Returns the groups that chose the
+     * command.
      */
     private Stream<Integer> touch(List<Integer> which) throws InterruptedException {
         Queue<Integer> chosen = new ConcurrentLinkedQueue<>();

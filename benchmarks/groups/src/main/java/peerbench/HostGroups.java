@@ -89,7 +89,7 @@ final class HostGroups implements Groups {
         return host.retire(dead).join();
     }
 
-    /** Reads from this host's own state machines how many commands each group has executed. */
+    /** Returns the number of commands that each group has executed, as read from this host's own state machines. */
     List<Long> counts() throws InterruptedException {
         return callEach(group -> group.read(Consistency.LINEARIZABLE, CommandCounter::count));
     }

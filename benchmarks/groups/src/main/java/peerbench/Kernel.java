@@ -35,8 +35,9 @@ final class Kernel {
     }
 
     /**
-     * Returns the CPU time of each thread, except the JIT compiler threads and the watchdog. The CPU time of a whole
-     * process is counted in ticks of 10 ms, which is too coarse for an idle process.
+     * Returns the CPU time of each thread, except the JIT compiler threads and the watchdog. The times are read per
+     * thread because Linux counts the CPU time of a whole process in ticks of 10 ms, which is too coarse for an idle
+     * process.
      */
     static Map<Path, Long> threadNanos(long pid) throws IOException {
         Map<Path, Long> nanos = new HashMap<>();

@@ -21,7 +21,10 @@ final class Ledger {
         return Arrays.stream(doubtful).sum();
     }
 
-    /** Throws unless each group has executed all acknowledged commands, plus at most those with an unknown outcome. */
+    /**
+     * Throws if a group has executed fewer commands than were acknowledged, or more than the acknowledged commands plus
+     * the commands with an unknown outcome.
+     */
     void check(long[] executed) {
         for (int group = 0; group < acknowledged.length; group++) {
             long surplus = executed[group] - acknowledged[group];

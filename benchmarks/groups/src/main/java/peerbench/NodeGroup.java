@@ -8,7 +8,10 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 
-/** The baseline: the single group of a {@link PaxosNode}, configured to retain no more log than a host does. */
+/**
+ * Runs a single group on a {@link PaxosNode}, as the baseline. The node is configured to retain no more of the log than
+ * a host does.
+ */
 final class NodeGroup implements Groups {
     private final PaxosNode<Bytes, Long> node;
 

@@ -5,9 +5,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The failure of a request or of a node's startup. Each subclass states what is known about the outcome, above all
- * whether the command can still take effect; see {@link #mayHaveBeenApplied}. Futures complete exceptionally with these
- * exceptions, and {@code join()} wraps them in a {@link java.util.concurrent.CompletionException}.
+ * The failure of a request or of a node's startup. Each subclass states what is known about the outcome. Most
+ * importantly, {@link #mayHaveBeenApplied} reports whether the command may have taken effect or still can. Futures
+ * complete exceptionally with these exceptions, and {@code join()} wraps them in a {@link
+ * java.util.concurrent.CompletionException}.
  */
 public abstract sealed class PaxosException extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -17,8 +18,8 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * {@return whether the command may have been applied, or may still be} If false, the failure is definite and the
-     * command is safe to retry. If true, a retry may apply it twice.
+     * {@return whether the command may have been applied, or may be applied later} If false, the command was not
+     * applied and never will be, so it is safe to retry. If true, a retry may apply it twice.
      */
     public abstract boolean mayHaveBeenApplied();
 
@@ -29,7 +30,7 @@ public abstract sealed class PaxosException extends RuntimeException {
         /**
          * Creates an exception for a full queue.
          *
-         * @param message names the queue and its limits
+         * @param message describes the queue and its limits
          */
         public Overloaded(String message) {
             super(message, null);
@@ -42,10 +43,10 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * This node's disk is nearly full, so the command was rejected immediately and never sent. Propose on another
-     * member, and free space on this one, which then resumes automatically. A client gets this exception if no member
-     * could accept the command before the deadline, or immediately if there is only one member. The message states
-     * where space is needed.
+     * This node's disk is nearly full, so the command was rejected immediately and never sent. Propose the command on
+     * another member, and free disk space on this node. This node then accepts commands again automatically. A remote
+     * client gets this exception if no member could accept the command before the deadline. If the cluster has only one
+     * member, the client gets the exception immediately. The message states where space is needed.
      */
     public static final class DiskFull extends PaxosException {
         private static final long serialVersionUID = 1;
@@ -53,7 +54,7 @@ public abstract sealed class PaxosException extends RuntimeException {
         /**
          * Creates an exception for a full disk.
          *
-         * @param message names the node and its remaining space
+         * @param message identifies the node and states its remaining disk space
          */
         public DiskFull(String message) {
             super(message, null);
@@ -66,9 +67,9 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * The command was rejected because a member cannot decode it, because it is too large, or because it was voided in
-     * the log when too many earlier commands of its session were pending. The message gives the reason. A retry only
-     * helps in the last case.
+     * The command was rejected for one of three reasons: a member cannot decode it, it is too large, or too many
+     * earlier commands of the same client session were still pending. In the last case, the command reached the log but
+     * was skipped. The message gives the reason. A retry helps only in the last case.
      */
     public static final class NotExecuted extends PaxosException {
         private static final long serialVersionUID = 1;
@@ -90,11 +91,12 @@ public abstract sealed class PaxosException extends RuntimeException {
 
     /**
      * The deadline passed after the command was submitted to the log. The command may have been applied, may be applied
-     * later, or may never be. A read that shows its effect proves that it was applied, but any other read is
-     * inconclusive. Make commands idempotent and retry them.
+     * later, or may never be applied. If a read shows the command's effect, the command was applied. A read that does
+     * not show the effect proves nothing, because the command may still be applied later. A retry by the application
+     * could apply the command twice, so make such commands idempotent before you retry them.
      *
-     * <p>This exception is also used when the command was applied but its result cannot be returned. The message then
-     * states this and gives the reason.
+     * <p>This exception is also used when the command was applied but its result cannot be returned. In that case, the
+     * message states that the command was applied and explains why the result is missing.
      */
     public static final class OutcomeUnknown extends PaxosException {
         private static final long serialVersionUID = 1;
@@ -122,8 +124,9 @@ public abstract sealed class PaxosException extends RuntimeException {
         /**
          * Creates an exception for an expired session.
          *
-         * @param message names the session
-         * @param mayHaveBeenApplied false only if the command was submitted exactly once
+         * @param message identifies the session
+         * @param mayHaveBeenApplied whether the command may have been applied; false only if the command was submitted
+         *     exactly once, so that no earlier attempt can have been applied
          */
         public SessionExpired(String message, boolean mayHaveBeenApplied) {
             super(message, null);
@@ -137,8 +140,8 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * The deadline passed before the command was sent or the read ran, because no leader was known or none responded.
-     * Retry the request. {@link PaxosNode#status} shows which members this node can reach.
+     * The deadline passed before the command could be sent or the read could run. Either no leader was known, or the
+     * leader did not respond. Retry the request. {@link PaxosNode#status} shows which members this node can reach.
      */
     public static final class Unavailable extends PaxosException {
         private static final long serialVersionUID = 1;
@@ -178,8 +181,8 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * The node was closed or has stopped permanently. Unless it was closed, {@link #getCause} gives the reason. Use
-     * another member.
+     * The node was closed or has stopped permanently. If the node stopped because of an error, {@link #getCause}
+     * returns that error. Use another member.
      */
     public static final class NodeStopped extends PaxosException {
         private static final long serialVersionUID = 1;
@@ -189,7 +192,7 @@ public abstract sealed class PaxosException extends RuntimeException {
          * Creates an exception for a node that is no longer running.
          *
          * @param message describes what happened and what to do
-         * @param cause the error that stopped the node, or null if it was closed
+         * @param cause the error that stopped the node, or null if the node was closed
          * @param mayHaveBeenApplied whether the command had been submitted to the log
          */
         public NodeStopped(String message, @Nullable Throwable cause, boolean mayHaveBeenApplied) {
@@ -213,7 +216,7 @@ public abstract sealed class PaxosException extends RuntimeException {
         /**
          * Creates an exception for a failed snapshot.
          *
-         * @param message names the snapshot and the reason
+         * @param message identifies the snapshot and gives the reason for the failure
          * @param cause the exception from the disk or the state machine
          */
         public SnapshotFailed(String message, Throwable cause) {
@@ -227,9 +230,10 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * The node must not participate in the cluster with its current storage; see {@link #reason}. On a node that
-     * stopped for this reason, the exception is the {@link NodeStatus#failure} and the cause of {@link NodeStopped}.
-     * See {@code docs/guide/replacing-a-node.md} for what to do.
+     * The node must not participate in the cluster with its current storage (its data directory); see {@link #reason}.
+     * After the node has stopped for this reason, {@link NodeStatus#failure} returns this exception. Requests then fail
+     * with {@link NodeStopped}, which has this exception as its cause. See {@code docs/guide/replacing-a-node.md} for
+     * what to do.
      */
     public static final class StorageRefused extends PaxosException {
         private static final long serialVersionUID = 1;
@@ -237,21 +241,23 @@ public abstract sealed class PaxosException extends RuntimeException {
         /** The reason why the storage was refused. */
         public enum Reason {
             /**
-             * The storage is empty or is not the one that the cluster knows for this member. The original disk was
-             * wiped, replaced or is elsewhere, or the member was started a second time with a different directory. The
-             * name refers to durable storage, not to RAM.
+             * The data directory is empty, or differs from the directory that the cluster has recorded for this member.
+             * The original disk may have been wiped, replaced or moved, or the member may have been started a second
+             * time with a different directory. "Memory" in the name of this constant means durable storage, not RAM.
              */
             LOST_MEMORY,
             /**
-             * The storage is stale: the cluster knows it, but has seen more data on it than it holds. It was restored
-             * from an older copy, or was copied and started twice.
+             * The data directory is out of date. The other members recognize the directory, but know that it once
+             * contained more data than it does now. Either the directory was restored from an older copy, or it was
+             * copied and the member was started on both copies.
              */
             OLD_COPY,
             /** The storage is intact, but the node was permanently removed from the cluster and is no longer needed. */
             REMOVED,
             /**
-             * The state or the results of the node's state machine diverged from those of a majority. Either the
-             * machine has faulty memory or the state machine is not deterministic. The stored data may also be wrong.
+             * This node's state machine has reached a different state, or produced different results, than a majority
+             * of the members. Either the computer has faulty memory or the state machine is not deterministic. The
+             * stored data may also be wrong.
              */
             DIFFERENT_STATE
         }
@@ -259,7 +265,7 @@ public abstract sealed class PaxosException extends RuntimeException {
         private final Reason reason;
 
         /**
-         * Creates an exception for a permanently refused storage.
+         * Creates an exception for a data directory that was permanently refused.
          *
          * @param reason the reason for the refusal
          * @param message describes what was observed and what to do
@@ -341,7 +347,7 @@ public abstract sealed class PaxosException extends RuntimeException {
         /**
          * Creates an exception for a group that was not found on this host.
          *
-         * @param message names the group and its location
+         * @param message identifies the group and states where it runs
          * @param hosts the hosts that run the group
          */
         public NotHere(String message, List<Integer> hosts) {
@@ -349,7 +355,7 @@ public abstract sealed class PaxosException extends RuntimeException {
             this.hosts = hosts.stream().mapToInt(Integer::intValue).toArray();
         }
 
-        /** {@return the hosts that run the group in ascending order, or an empty list if the group does not exist} */
+        /** {@return the ids of the group's hosts, in ascending order, or an empty list if the group does not exist} */
         public List<Integer> hosts() {
             return IntStream.of(hosts).boxed().toList();
         }

@@ -12,13 +12,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A handle for making requests to one group of a {@link PaxosHost}. It refers to the group by name, so it remains
- * usable when the group is moved, removed or recreated.
+ * A handle for making requests to one group of a {@link PaxosHost}. The handle refers to the group by name, so the
+ * handle remains usable when the group is moved, removed or recreated.
  *
- * <p>Requests, threading and failures are the same as for a {@link PaxosNode}, with three differences. A request waits
- * while the group is opening on this host. It fails with {@link PaxosException.NotHere} if the group runs elsewhere or
- * does not exist. The state machine runs on any of the host's {@code paxos-ID-apply-N} threads, one at a time, and code
- * on these threads must never wait for a request.
+ * <p>Requests, threading and failures are the same as for a {@link PaxosNode}, with three differences. First, a request
+ * waits while the group is still starting on this host. Second, a request fails with {@link PaxosException.NotHere} if
+ * the group runs only on other hosts or does not exist. Third, the state machine may run on any of the host's {@code
+ * paxos-ID-apply-N} threads, but only on one thread at a time. Code on these threads must never wait for a request to
+ * complete.
  *
  * @param <S> the type of the state machine
  * @param <C> the type of commands
@@ -66,10 +67,11 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Proposes a command to the group, with the default timeout {@link Timing#callDeadline}, and advances a bookmark.
+     * Proposes a command to the group and records the command's slot in a bookmark. The request uses the default
+     * timeout, {@link Timing#callDeadline}.
      *
      * @param command the command
-     * @param seen the bookmark to advance to the command's slot; each group needs its own bookmark
+     * @param seen the bookmark, which is advanced to the command's slot; each group needs its own bookmark
      * @return a future as described for {@link PaxosNode#propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command, Bookmark seen) {
@@ -80,8 +82,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     /**
      * Reads the state machine, with the default timeout {@link Timing#callDeadline}.
      *
-     * @param consistency the consistency level; {@link Consistency#LEASE} costs the same as {@link
-     *     Consistency#LINEARIZABLE}
+     * @param consistency the consistency level. Hosts do not support leases, so a {@link Consistency#LEASE} read costs
+     *     as much as a {@link Consistency#LINEARIZABLE} read
      * @param query reads the state machine, under the rules of {@link StateReader}
      * @param <T> the type of the result
      * @return a future as described for {@link StateReader#read(Consistency, Function, Duration)}
@@ -107,8 +109,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Notifies a listener of the results of a query, like {@link StateReader#watch}, until the group stops or leaves
-     * this host.
+     * Notifies a listener whenever the result of a query changes, like {@link StateReader#watch}. Notifications end
+     * when the group stops or leaves this host.
      *
      * @param query reads the state machine
      * @param listener receives the results
@@ -134,11 +136,13 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Sets the preferred leader, the host that leads the group whenever it can. This method may be called on any host.
+     * Sets the group's preferred leader. The preferred host leads the group whenever that host is able to lead. This
+     * method may be called on any host.
      *
      * @param leader one of the group's hosts, or 0 to choose the leader by load
-     * @return a future that completes when the catalog has recorded the preference, or fails with {@link
-     *     PaxosException.NotExecuted} and the reason
+     * @return a future that completes when the preference is recorded in the catalog (the replicated list of all
+     *     groups). If the preference is rejected, the future fails with {@link PaxosException.NotExecuted}, whose
+     *     message gives the reason
      */
     public CompletableFuture<Void> prefer(int leader) {
         return host.prefer(name, leader).thenAccept(id -> {});
@@ -149,21 +153,21 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
      * called on any host. Requests that are pending on the old host when the group leaves it fail with {@link
      * PaxosException.NodeStopped}.
      *
-     * @param from one of the group's hosts, which may be down
-     * @param to a host that does not run the group, or the same host as {@code from}. In the latter case the host
-     *     immediately deletes its replica and fetches a new one from the other hosts, which must form a working
-     *     majority
-     * @return a future that completes when the old host is no longer needed. It fails with {@link
-     *     PaxosException.NotExecuted} and the reason, or with {@link PaxosException.OutcomeUnknown} if the move takes
-     *     more than an hour, in which case the move continues
+     * @param from the host that gives up its replica; this host may be down
+     * @param to a host that does not run the group, or the same host as {@code from}. If the two hosts are the same,
+     *     that host immediately deletes its replica and fetches a new copy from the group's other hosts. Those hosts
+     *     must be running and must form a majority of the group
+     * @return a future that completes when the old host is no longer needed. If the move is rejected, the future fails
+     *     with {@link PaxosException.NotExecuted}, whose message gives the reason. If the move takes more than an hour,
+     *     the future fails with {@link PaxosException.OutcomeUnknown}, but the move continues
      */
     public CompletableFuture<Void> move(int from, int to) {
         return host.move(name, from, to).thenAccept(id -> {});
     }
 
     /**
-     * {@return the group's status on this host, or empty if this host does not have the group yet or at all} This
-     * method never blocks.
+     * {@return the group's status on this host, or empty if the group is not on this host or has not arrived here yet}
+     * This method never blocks.
      */
     public Optional<GroupStatus> status() {
         return Optional.ofNullable(host.find(type, name)).map(HostedGroup::status);

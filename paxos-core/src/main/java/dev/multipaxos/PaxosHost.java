@@ -20,16 +20,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs thousands of groups in one process, each with its own log, leader and state machine. The groups share one port,
- * one journal and a few threads, and an idle group sends and writes nothing. The hosts replicate a catalog of the
- * groups; the commands of a group do not pass through it. See {@code docs/guide/groups.md}.
+ * Runs thousands of groups in one process. Each group has its own log, leader and state machine. The groups share one
+ * port, one journal and a few threads, and an idle group sends and writes nothing. The hosts replicate a catalog, which
+ * lists the groups and the hosts that run them. A group's commands do not pass through the catalog. See {@code
+ * docs/guide/groups.md}.
  *
- * <p><b>Threads.</b> All methods are thread-safe, and only {@link #close} blocks. Their futures complete on threads
- * where a callback may block.
+ * <p><b>Threads.</b> All methods are thread-safe, and only {@link #close} blocks. The returned futures complete on
+ * threads on which callbacks are allowed to block.
  *
- * <p><b>Failures.</b> A change of the catalog needs a majority of all hosts, and is safe to retry after any outcome. It
- * fails with {@link PaxosException.NotExecuted} if it is invalid, or with the exceptions of a command. A state machine
- * that throws stops its group on this host, and a storage failure stops the host.
+ * <p><b>Failures.</b> A change to the catalog, such as creating a group, needs a majority of all hosts. It is safe to
+ * retry the change after any outcome. An invalid change fails with {@link PaxosException.NotExecuted}. A change can
+ * also fail with the same exceptions as a proposed command. If a state machine throws an exception, its group stops on
+ * this host. If the storage fails, the whole host stops.
  */
 public final class PaxosHost implements AutoCloseable {
 
@@ -61,7 +63,8 @@ public final class PaxosHost implements AutoCloseable {
      * @param <S> the type of the state machine
      * @param <C> the type of commands
      * @param <R> the type of results
-     * @return the group, once it is in the catalog; its first calls wait for a leader
+     * @return a future that completes with the group once the group is in the catalog. The first calls on the group
+     *     wait until it has elected a leader
      * @throws IllegalArgumentException for the reasons given at {@link #group}
      */
     public <S extends StateMachine<C, R>, C, R> CompletableFuture<PaxosGroup<S, C, R>> create(
@@ -71,11 +74,12 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Creates a group with a given number of replicas, otherwise like {@link #create(GroupType, String)}.
+     * Creates a group with a given number of replicas. In all other respects, this method behaves like {@link
+     * #create(GroupType, String)}.
      *
      * @param type one of this host's types
      * @param name the name of the group
-     * @param replicas the number of hosts that run the group, from 1 to 9; it cannot be changed later
+     * @param replicas the number of hosts that run the group, from 1 to 9; the number cannot be changed later
      * @param <S> the type of the state machine
      * @param <C> the type of commands
      * @param <R> the type of results
@@ -92,7 +96,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Returns a handle for a group. Whether the group exists, and where it runs, is checked by each call on the handle.
+     * Returns a handle for a group. This method does not check whether the group exists or where it runs; each call on
+     * the handle checks both.
      *
      * @param type one of this host's types
      * @param name the name of the group
@@ -100,8 +105,9 @@ public final class PaxosHost implements AutoCloseable {
      * @param <C> the type of commands
      * @param <R> the type of results
      * @return the handle
-     * @throws IllegalArgumentException if the host was not started with this same type object, or if the name is empty,
-     *     is longer than {@link GroupType#NAME_BYTES_MAX}, or has control characters or leading or trailing spaces
+     * @throws IllegalArgumentException if {@code type} is not one of the objects that the host was started with, or if
+     *     the name is invalid. A name must not be empty, be longer than {@link GroupType#NAME_BYTES_MAX}, contain
+     *     control characters, or start or end with a space
      */
     public <S extends StateMachine<C, R>, C, R> PaxosGroup<S, C, R> group(GroupType<S, C, R> type, String name) {
         check(type);
@@ -119,41 +125,44 @@ public final class PaxosHost implements AutoCloseable {
      * Removes a group permanently and deletes its state. The call has no effect if the group does not exist.
      *
      * @param name the name of the group
-     * @return a future that completes when the group can choose no more commands and the name is free, or fails with
-     *     {@link PaxosException.OutcomeUnknown}
+     * @return a future that completes when the group can no longer commit commands and its name can be reused. The
+     *     future may fail with {@link PaxosException.OutcomeUnknown}
      */
     public CompletableFuture<Void> remove(String name) {
         return runtime.calls().remove(GroupType.checkName("group", name), false).thenAccept(id -> {});
     }
 
     /**
-     * Removes a group that has permanently lost a majority of its hosts. If those hosts are only partitioned, they
-     * continue to serve the group until they learn of the removal.
+     * Removes a group that has permanently lost a majority of its hosts. If those hosts are in fact still running and
+     * are merely cut off by a network partition, they continue to serve the group until they learn of the removal.
      *
      * @param name the name of the group
-     * @return a future that completes when the name is free
+     * @return a future that completes when the group's name can be reused
      */
     public CompletableFuture<Void> forceRemove(String name) {
         return runtime.calls().remove(GroupType.checkName("group", name), true).thenAccept(id -> {});
     }
 
     /**
-     * Decommissions a host, running or not: moves all its groups to other hosts, and then removes it permanently. If
-     * too few hosts would remain, first add one with {@link Builder#join}. The operation continues after a crash of any
-     * host.
+     * Decommissions a host, which may be running or down. This method moves all of the host's groups to other hosts,
+     * and then removes the host permanently. If too few hosts would remain, first add a host with {@link Builder#join}.
+     * The operation continues even if any host crashes.
      *
-     * @param host the id of the host; it cannot be reused
-     * @return the number of groups that this call has moved, once the host's directory can be deleted. The future fails
-     *     with {@link PaxosException.OutcomeUnknown} after one hour
+     * @param host the id of the host; the id cannot be reused afterwards
+     * @return a future that completes, once the host's data directory can be deleted, with the number of groups that
+     *     this call has moved. The future fails with {@link PaxosException.OutcomeUnknown} if the operation takes more
+     *     than one hour
      */
     public CompletableFuture<Integer> retire(int host) {
         return runtime.calls().retire(host);
     }
 
     /**
-     * Rebalances the groups until all reachable hosts have about the same number, for example after a host was added.
+     * Moves groups until all reachable hosts run about the same number of groups. Use this method, for example, after
+     * adding a host.
      *
-     * @return the number of moves, once no group is moving; the future fails like that of {@link #retire}
+     * @return a future that completes with the number of moves once no group is moving. The future fails in the same
+     *     way as the future of {@link #retire}
      */
     public CompletableFuture<Integer> spread() {
         return runtime.calls().spread();
@@ -176,8 +185,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * {@return the status of the host} The method visits every group without waking it, and also works after the host
-     * has stopped.
+     * {@return the status of the host} The method inspects every group, but does not wake idle groups. It also works
+     * after the host has stopped.
      */
     public HostStatus status() {
         return runtime.status();
@@ -186,13 +195,14 @@ public final class PaxosHost implements AutoCloseable {
     /**
      * Rewrites the files of this host that are in clear text or encrypted with an old key, so that the old keys can be
      * removed. The host reloads the keys, takes snapshots, deletes the old part of the journal regardless of {@link
-     * Retention}, and re-encrypts the remaining snapshots. It keeps serving commands meanwhile. {@code
+     * Retention}, and re-encrypts the remaining snapshots. The host keeps serving commands meanwhile. {@code
      * docs/guide/encryption.md} describes the procedure.
      *
      * @param deadline the timeout, which is capped at one day
-     * @return the status of the storage once no such file is left. The future fails with {@link
-     *     PaxosException.Unavailable} if the current key is not supplied or such files remain at the deadline, with
-     *     {@link PaxosException.SnapshotFailed}, or with {@link PaxosException.NodeStopped}. The call is safe to retry
+     * @return a future that completes with the encryption status once all these files have been rewritten. The future
+     *     fails with {@link PaxosException.Unavailable} if the current key is not supplied, or if some files have not
+     *     been rewritten by the deadline. It can also fail with {@link PaxosException.SnapshotFailed} or {@link
+     *     PaxosException.NodeStopped}. The call is safe to retry
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
@@ -201,7 +211,8 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Registers a meter for all groups of a type on this host, like {@link PaxosNode#addMeter}. Several threads call
-     * the meter concurrently. It receives no fsync events, because all types share the journal.
+     * the meter concurrently. The meter receives no fsync events, because groups of all types share the journal, so an
+     * fsync belongs to no single type.
      *
      * @param type one of this host's types
      * @param meter the meter, which must not block
@@ -242,8 +253,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Stops the host, like {@link PaxosNode#close}. The other hosts notice the closed connections and immediately elect
-     * new leaders for its groups.
+     * Stops the host, like {@link PaxosNode#close}. The other hosts notice the closed connections, and immediately
+     * elect new leaders for the groups that this host was leading.
      */
     @Override
     public void close() {
@@ -276,7 +287,8 @@ public final class PaxosHost implements AutoCloseable {
          * Makes this host one of the initial hosts, like {@link PaxosNode.Builder#member}.
          *
          * @param id this host's id, from 1 to 9,999
-         * @param membership the initial hosts, without zones or custom quorums; it must be equal on all of them
+         * @param membership the initial hosts, without zones or custom quorums. Every initial host must be given the
+         *     same membership
          * @return this builder
          */
         public Builder member(int id, Membership membership) {
@@ -287,11 +299,12 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Makes this host join running hosts, as an alternative to {@link #member}. It is added automatically, and
-         * receives groups that are created or moved afterwards. A cluster can have up to 64 hosts.
+         * Makes this host join a running cluster of hosts, as an alternative to {@link #member}. The host is added to
+         * the cluster automatically. Groups that are created or moved afterwards can be placed on it. A cluster can
+         * have up to 64 hosts.
          *
-         * @param self an id that no host has ever had, or 0 for the next free one, and the address at which peers reach
-         *     this host
+         * @param self this host's id and the address at which peers reach this host. The id must never have been used
+         *     by any host; 0 selects the next free id
          * @param seeds at least one {@code host:port} of a running host
          * @return this builder
          */
@@ -308,8 +321,8 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Adds types of groups that this host can run. Groups of other types are not placed on it, and the start fails
-         * if the type of a stored group is missing.
+         * Adds types of groups that this host can run. Groups of other types are not placed on this host. The host
+         * fails to start if its storage contains a group whose type was not added.
          *
          * @param more the types; their names must be distinct
          * @return this builder
@@ -342,7 +355,7 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Sets the address that the host listens on. The default is its own address.
+         * Sets the address that the host listens on. The default is the address at which peers reach this host.
          *
          * @param bind {@code host:port}
          * @return this builder
@@ -364,9 +377,9 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Sets the limits. The default is {@link Limits#defaults}. The limits on calls and memory apply to all groups
-         * together, and one group may use a quarter of the limit on calls. {@code alpha} and {@code ring} apply only to
-         * the catalog.
+         * Sets the limits. The default is {@link Limits#defaults}. The limits on pending calls and on memory apply to
+         * all groups together. A single group may use at most a quarter of the limit on pending calls. {@code alpha}
+         * and {@code ring} apply only to the catalog.
          *
          * @param limits the limits
          * @return this builder
@@ -400,8 +413,8 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Sets the maximum number of groups that are placed on this host. The default is 20,000. Groups that it already
-         * has remain.
+         * Sets the maximum number of groups that are placed on this host. The default is 20,000. Groups that are
+         * already on the host stay there, even if they exceed the maximum.
          *
          * @param groupsMax the maximum, not negative
          * @return this builder
@@ -423,14 +436,14 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Reads the storage, binds the port and starts the host. It accepts calls immediately, and opens its groups in
-         * the background.
+         * Reads the storage, binds the port and starts the host. The host accepts calls immediately, and starts its
+         * groups in the background.
          *
          * @return the running host, which keeps the JVM alive until it is closed
          * @throws PaxosException.InvalidConfiguration if a setting is invalid; the message lists all problems, and
          *     nothing has been modified
-         * @throws PaxosException.StartFailed if the storage cannot be opened, the address cannot be bound, or the type
-         *     of a stored group is missing
+         * @throws PaxosException.StartFailed if the storage cannot be opened, the address cannot be bound, or the
+         *     storage contains a group whose type was not passed to {@link #types}
          */
         public PaxosHost start() {
             MemberIdentityConfig self = new MemberIdentityConfig("host", id, membership, joinConfig, bind);

@@ -20,19 +20,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a cluster that runs in this process. It votes, stores and applies the log, and serves commands and reads.
+ * A cluster member that runs in this process. The node takes part in votes, stores and applies the log, and serves
+ * commands and reads.
  *
- * <p><b>Threads.</b> All methods are thread-safe, and only {@link #close} blocks. A result completes its future on the
- * apply thread ({@code paxos-ID-apply}), so a dependent action delays later commands; keep it short, or use the {@code
- * Async} variants. On that thread, {@code join} or {@code get} on an unfinished call throws an {@link
- * IllegalStateException} immediately, and any other wait ends at the call's deadline. A call that ends without the
- * state machine, such as a timeout or a {@link #snapshot}, completes on a callback thread, where dependent actions may
- * block. The protocol thread runs no application code except codecs. All threads of the node use the state machine's
- * class loader as their context class loader.
+ * <p><b>Threads.</b> All methods are thread-safe, and only {@link #close} blocks. When the state machine returns a
+ * result, the call's future completes on the apply thread ({@code paxos-ID-apply}). An action that is chained to the
+ * future therefore delays later commands. Keep such actions short, or chain them with the future's {@code Async}
+ * methods. On the apply thread, calling {@code join} or {@code get} on an unfinished future immediately throws an
+ * {@link IllegalStateException}. If that thread waits for a call in any other way, it blocks until the call's deadline.
+ * Some calls end without a result from the state machine, for example a call that times out or a call to {@link
+ * #snapshot}. Their futures complete on a callback thread, where chained actions are allowed to block. The protocol
+ * thread, which runs Paxos itself, executes no application code except codecs. All threads of the node use the state
+ * machine's class loader as their context class loader.
  *
  * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose type states whether the command may have been
  * applied. The node stops if its storage fails, an invariant is violated or the state machine throws. {@link #status}
- * and {@link NodeListener#stopped} then report the cause, and all pending and later calls fail with it.
+ * and {@link NodeListener#stopped} then report the cause. All pending and later calls fail with an exception that has
+ * the same cause.
  *
  * @param <C> the type of commands
  * @param <R> the type of results
@@ -70,10 +74,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      * Creates a builder for a witness: a member that votes and stores the log, but has no state machine and never
      * leads.
      *
-     * <p>Two members with state and one witness survive the loss of any one of the three. A witness needs little memory
-     * and CPU, and disk space for the log and one snapshot, which it fetches from the other members. It serves no
-     * commands or queries, and redirects clients to the leader. The same storage can be started with or without a state
-     * machine.
+     * <p>A cluster of two ordinary members and one witness survives the loss of any one of the three. A witness needs
+     * little memory and CPU. It needs enough disk space for the log and one snapshot, and fetches that snapshot from
+     * the other members. A witness serves no commands or queries, and redirects clients to the leader. A node can be
+     * started on the same data directory either as a witness or with a state machine.
      *
      * @return a builder
      */
@@ -92,7 +96,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Proposes a command. Any member accepts commands. The node retries when necessary, and the command is still
+     * Proposes a command. Any member accepts commands. The node resends the command when necessary, but the command is
      * applied at most once. Concurrent commands may be applied in any order.
      *
      * @param command the command
@@ -134,7 +138,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Returns a typed reader of the state machine, as in {@code
+     * Returns a typed reader of the state machine. An example is {@code
      * node.reader(Counter.class).read(Consistency.LINEARIZABLE, counter -> counter.value())}. The reader can be reused
      * until the node stops.
      *
@@ -142,7 +146,8 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      *     {@link StateMachineWrapper}s
      * @param <S> the type of the state machine
      * @return the reader
-     * @throws IllegalArgumentException if the node's state machine is not of this type; the message names both classes
+     * @throws IllegalArgumentException if the node's state machine is not of this type; the message states the actual
+     *     class and the requested class
      */
     public <S> StateReader<S> reader(Class<S> type) {
         return new StateReader<>(this, stateMachine, Objects.requireNonNull(type, "type"));
@@ -162,16 +167,17 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Reads the state on this member. A {@link #reader} also passes the state machine to the query.
+     * Reads the state on this member. To receive the state machine as the argument of the query, use a {@link #reader}
+     * instead.
      *
      * @param consistency the required consistency; with {@link Consistency#LEASE} the query runs again if the lease
      *     expires meanwhile
      * @param query runs on the apply thread between two commands, and must not modify the state
      * @param deadline the timeout of the call
      * @param <T> the type of the query's result
-     * @return the query's result or exception. The future also fails immediately with {@link
-     *     PaxosException.Overloaded}, or later with {@link PaxosException.Unavailable} or {@link
-     *     PaxosException.NodeStopped}
+     * @return a future that completes with the query's result, or fails with the exception that the query threw. The
+     *     future can also fail immediately with {@link PaxosException.Overloaded}, or later with {@link
+     *     PaxosException.Unavailable} or {@link PaxosException.NodeStopped}
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public <T> CompletableFuture<T> read(Consistency consistency, Supplier<T> query, Duration deadline) {
@@ -192,7 +198,8 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Reads the state on this member. A {@link #reader} also passes the state machine to the query.
+     * Reads the state on this member. To receive the state machine as the argument of the query, use a {@link #reader}
+     * instead.
      *
      * @param freshness the required freshness; with {@link Consistency#LEASE} the query runs again if the lease expires
      *     meanwhile
@@ -219,12 +226,14 @@ public final class PaxosNode<C, R> implements AutoCloseable {
 
     /**
      * Takes a snapshot of this node's state machine, and deletes the part of the journal that {@link Retention} does
-     * not keep. The node also takes snapshots automatically as its journal grows; use this method before maintenance. A
-     * call during a running snapshot causes another one, unless no slot was applied in between.
+     * not keep. The node also takes snapshots automatically as its journal grows; use this method before maintenance.
+     * If a snapshot is already in progress, the call causes a second snapshot, unless no slot has been applied since
+     * the first snapshot began.
      *
-     * @return the last slot in the snapshot, once it is durable; 0 if no slot has been applied. The future fails
-     *     immediately with {@link PaxosException.Overloaded}, or later with {@link PaxosException.NodeStopped} or
-     *     {@link PaxosException.SnapshotFailed}. A failed snapshot changes nothing
+     * @return a future that completes once the snapshot is durable. Its value is the last slot in the snapshot, or 0 if
+     *     no slot has been applied. The future fails immediately with {@link PaxosException.Overloaded}, or later with
+     *     {@link PaxosException.NodeStopped} or {@link PaxosException.SnapshotFailed}. A failed snapshot changes
+     *     nothing
      */
     public CompletableFuture<Long> snapshot() {
         return runtime.snapshot();
@@ -233,13 +242,14 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     /**
      * Rewrites the files of this node that are in clear text or encrypted with an old key, so that the old keys can be
      * removed. The node reloads the keys, takes a snapshot, deletes the old part of the journal regardless of {@link
-     * Retention}, and re-encrypts the remaining snapshots. It keeps serving commands meanwhile. {@code
+     * Retention}, and re-encrypts the remaining snapshots. The node keeps serving commands meanwhile. {@code
      * docs/guide/encryption.md} describes the procedure.
      *
      * @param deadline the timeout, which is capped at one day
-     * @return the status of the storage once no such file is left. The future fails with {@link
-     *     PaxosException.Unavailable} if the current key is not supplied or such files remain at the deadline, with
-     *     {@link PaxosException.SnapshotFailed}, or with {@link PaxosException.NodeStopped}. The call is safe to retry
+     * @return a future that completes with the encryption status once all these files have been rewritten. The future
+     *     fails with {@link PaxosException.Unavailable} if the current key is not supplied, or if some files have not
+     *     been rewritten by the deadline. It can also fail with {@link PaxosException.SnapshotFailed} or {@link
+     *     PaxosException.NodeStopped}. The call is safe to retry
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
@@ -247,10 +257,11 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Checks whether one more member can be stopped safely, by requesting the status of every member. The check needs
-     * no leader.
+     * Requests the status of every member, and checks whether it is safe to stop a member in addition to any that are
+     * already down. The check needs no leader.
      *
-     * @param deadline the time that each member has to respond before it counts as unavailable
+     * @param deadline how long to wait for each member's response; a member that does not respond in time counts as
+     *     unavailable
      * @return a future that completes with the result on a callback thread, or fails with {@link
      *     PaxosException.NodeStopped}
      * @throws IllegalArgumentException if the deadline is not positive
@@ -260,8 +271,8 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Returns the interface for membership changes, which works on any member. For example, {@code
-     * node.members().replace(3, 4)} replaces node 3, which may be down, with node 4.
+     * Returns the interface for changing the membership. It can be used on any member, not only on the leader. For
+     * example, {@code node.members().replace(3, 4)} replaces node 3 with node 4, even if node 3 is down.
      *
      * @return an object that can be reused
      */
@@ -270,9 +281,11 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Transfers leadership to the most up-to-date member, with the default timeout, {@link Timing#callDeadline}.
+     * Transfers leadership to the most up-to-date member. The call uses the default timeout, {@link
+     * Timing#callDeadline}.
      *
-     * @return the id of the new leader, once this node knows it; see {@link #transferLeadership(int)}
+     * @return a future that completes with the new leader's id once this node learns of that leader; see {@link
+     *     #transferLeadership(int)}
      */
     public CompletableFuture<Integer> transferLeadership() {
         return runtime.transferLeadership(0, callDeadline);
@@ -281,13 +294,14 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     /**
      * Transfers leadership to a given member, for example before the current leader is stopped. Any member accepts this
      * call. No request fails during the transfer: commands and linearizable reads wait a few milliseconds for the new
-     * leader. If the transfer does not finish within the election timeout, {@link Timing#election}, the current leader
-     * continues.
+     * leader. If the transfer does not finish within the election timeout, {@link Timing#electionTimeout}, the current
+     * leader remains the leader.
      *
      * @param node the id of the new leader; the call has no effect if that member already leads
-     * @return the id of the new leader, once this node knows it; it differs from {@code node} if that member failed
-     *     meanwhile. The future fails immediately with {@link PaxosException.Overloaded}, or later with {@link
-     *     PaxosException.NodeStopped}, or with {@link PaxosException.Unavailable}, which states why the transfer failed
+     * @return a future that completes with the new leader's id once this node learns of that leader. The id differs
+     *     from {@code node} if the requested member failed during the transfer. The future fails immediately with
+     *     {@link PaxosException.Overloaded}, or later with {@link PaxosException.NodeStopped} or {@link
+     *     PaxosException.Unavailable}. The message of {@code Unavailable} states why the transfer failed
      * @throws IllegalArgumentException if the id is not positive
      */
     public CompletableFuture<Integer> transferLeadership(int node) {
@@ -316,8 +330,8 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Returns the last slots of this node's log, for diagnostic pages and tests. Each call takes a few microseconds of
-     * the protocol thread.
+     * Returns the last slots of this node's log, for diagnostic pages and tests. Each call occupies the protocol thread
+     * for a few microseconds.
      *
      * @param count the maximum number of slots, from 1 to 128
      * @return the last slots that the node knows of, in ascending order. The future fails immediately with {@link
@@ -336,17 +350,19 @@ public final class PaxosNode<C, R> implements AutoCloseable {
 
     /**
      * Stops the node. Pending calls fail with {@link PaxosException.NodeStopped}, pending disk writes finish, all
-     * threads are joined, and the transport and storage are closed. A second call waits for the same shutdown.
+     * threads are joined, and the transport and storage are closed. A second call to this method waits for the shutdown
+     * that the first call started.
      *
-     * <p>A leader first transfers its leadership, as {@link #transferLeadership()} does, so that the cluster needs no
-     * election timeout. This usually takes a few milliseconds, and at most one second.
+     * <p>A leader first transfers its leadership, as {@link #transferLeadership()} does, so that the other members do
+     * not have to wait for an election timeout. The transfer usually takes a few milliseconds, and at most one second.
      *
-     * <p>The method waits up to 10 s in total for running application code, such as a command, query or callback, and
-     * then logs a warning with its location. If that code may still access the storage, the storage stays locked until
-     * it returns. A thread that has called {@link System#exit} is not awaited, so a shutdown hook can close the node.
+     * <p>The method waits up to 10 s in total for application code that is still running, such as a command, query or
+     * callback. After that, the method logs a warning that shows where the code is executing. If that code might still
+     * access the storage, the storage stays locked until the code returns. The method does not wait for a thread that
+     * has called {@link System#exit}, so a shutdown hook can close the node.
      *
-     * <p>Any thread may call this method. On the apply, snapshot and protocol threads, which the shutdown itself needs,
-     * it starts the shutdown and returns.
+     * <p>Any thread may call this method. The shutdown itself needs the apply, snapshot and protocol threads. A call on
+     * one of those threads therefore only starts the shutdown, and returns without waiting.
      */
     @Override
     public void close() {
@@ -387,11 +403,12 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Makes this node one of the initial members. On an empty storage it bootstraps the cluster; a used storage
-         * must belong to the same cluster.
+         * Makes this node one of the initial members. If the data directory is empty, the node bootstraps the cluster.
+         * Otherwise the directory must belong to the same cluster.
          *
          * @param id this node's id
-         * @param membership the initial members, including this node; it must be equal on all of them
+         * @param membership the initial members, including this node. Every initial member must be given the same
+         *     membership
          * @return this builder
          */
         public Builder<C, R> member(int id, Membership membership) {
@@ -402,15 +419,17 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Makes this node join a running cluster, as an alternative to {@link #member}. It never bootstraps a cluster.
+         * Makes this node join a running cluster, as an alternative to {@link #member}. A node that is started in this
+         * way never bootstraps a cluster.
          *
-         * <p>On an empty storage the node asks the seeds for the members, and follows the log without voting until it
-         * is added through {@link PaxosNode#members}. On a used storage it resumes, and uses the seeds to find members
-         * whose addresses have changed. This method therefore suits every start except the first start of a cluster.
+         * <p>If the data directory is empty, the node asks the seeds for the list of members. It then follows the log
+         * without voting until it is added through {@link PaxosNode#members}. If the directory already contains data,
+         * the node resumes from that data, and uses the seeds to find members whose addresses have changed. This method
+         * therefore suits every start except the first start of a cluster.
          *
-         * @param self an id that no member has ever had, the address at which peers reach this node, and its zone if
-         *     the cluster uses zones
-         * @param seeds at least one {@code host:port} of a member; some may be unreachable
+         * @param self this node's id, the address at which peers reach the node, and the node's zone if the cluster
+         *     uses zones. No other member may ever have had this id
+         * @param seeds at least one {@code host:port} of a member; some of the seeds may be unreachable
          * @return this builder
          */
         public Builder<C, R> join(Member self, String... seeds) {
@@ -428,8 +447,8 @@ public final class PaxosNode<C, R> implements AutoCloseable {
 
         /**
          * Joins like {@link #join(Member, String...)}, but without a fixed id, so that all machines can use the same
-         * configuration. The node takes the next free id on an empty storage, and its previous id on a used one. {@link
-         * NodeStatus#node} returns the id.
+         * configuration. If the data directory is empty, the node takes the next free id. Otherwise the node keeps its
+         * previous id. {@link NodeStatus#node} returns the id.
          *
          * @param address the {@code host:port} at which peers reach this node
          * @param seeds at least one {@code host:port} of a member
@@ -495,10 +514,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Sets the version of the application. The default is 0. Increase it with each release whose commands earlier
-         * releases cannot read or would apply differently. The log records when every member runs the version ({@link
-         * NodeListener#versionChanged}, {@link StateMachine.Context#version}). After that, no member can start with an
-         * earlier one.
+         * Sets the version of the application. The default is 0. Increase the version when a new release has commands
+         * that earlier releases cannot read or would apply differently. Once every member runs the new version, the
+         * version is recorded in the log; see {@link NodeListener#versionChanged} and {@link
+         * StateMachine.Context#version}. After that, no member can start with an earlier version.
          *
          * @param version the version, not negative
          * @return this builder
@@ -510,11 +529,11 @@ public final class PaxosNode<C, R> implements AutoCloseable {
 
         /**
          * Sets this member's priority for leadership. The default is 0. The member with the highest priority becomes
-         * the leader once it has been connected, has been up to date and has had free disk space for eight election
-         * timeouts ({@link Timing#election}). Until then, and whenever it is unavailable, another member leads. No
-         * request fails because of the leadership transfer.
+         * the leader once it has met three conditions for eight election timeouts ({@link Timing#electionTimeout}): it
+         * is connected, it is up to date, and it has free disk space. Until then, and whenever that member is
+         * unavailable, another member leads. No request fails because of the leadership transfer.
          *
-         * @param priority any number; for example, a higher one for a member that is close to most clients
+         * @param priority any number. For example, give a higher priority to a member that is close to most clients
          * @return this builder
          */
         public Builder<C, R> priority(int priority) {
@@ -523,12 +542,14 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Sets whether the protocol thread always calls fsync on the journal itself. The default is false.
+         * Sets whether the protocol thread performs every fsync of the journal, instead of delegating to a separate
+         * thread. The default is false.
          *
-         * @param forceOnLoop if false, the protocol thread syncs only while it is idle and the disk has been fast,
-         *     which saves two thread switches. Otherwise a separate thread syncs, so that a slow fsync does not delay
-         *     heartbeats. Use true only if no fsync comes close to the election timeout, {@link Timing#election}; a
-         *     slower one causes an election
+         * @param forceOnLoop whether the protocol thread performs every fsync. An fsync on that thread saves two thread
+         *     switches. If false, the protocol thread calls fsync only when it is idle and the disk has been fast. At
+         *     all other times a separate thread calls fsync, so that a slow fsync does not delay heartbeats. Use true
+         *     only if every fsync takes much less time than the election timeout, {@link Timing#electionTimeout},
+         *     because an fsync that takes longer than the timeout causes an election
          * @return this builder
          */
         public Builder<C, R> forceOnLoop(boolean forceOnLoop) {
@@ -537,14 +558,15 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Clears the fencing marker that prevents a node from starting on a refused data directory. The default is
-         * false.
+         * Sets whether to clear the marker that prevents a node from starting on a data directory that its peers have
+         * refused. The default is false.
          *
-         * <p>When peers refuse a directory as stale, the node writes this marker, because using the directory could
-         * lose acknowledged commands. If those peers belonged to a copy of the whole cluster, the directory is valid:
-         * stop the copy, and start this node once with true. If a real member refuses the directory, the node stops
-         * again. The same applies to a directory that was refused because its state diverged, if you know that its
-         * state is the correct one.
+         * <p>When peers refuse a directory as out of date, the node writes this marker, because using the directory
+         * could lose acknowledged commands. However, the refusal is false if those peers belonged to a clone of the
+         * whole cluster, started from copied disks. In that case, stop the clone and start this node once with this
+         * option set to true. If a real member then refuses the directory, the node stops again. You can also use this
+         * option for a directory that was refused because its state diverged, provided that you know that the state in
+         * this directory is correct.
          *
          * @param forgetRefusal whether to clear the marker
          * @return this builder
@@ -555,7 +577,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Sets the listener for the node's events. It runs on its own thread.
+         * Sets the listener for the node's events. The listener runs on its own thread.
          *
          * @param listener the listener
          * @return this builder
@@ -566,7 +588,8 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Sets the address that the node listens on. The default is its own address in the membership.
+         * Sets the address that the node listens on. The default is the address that the membership lists for this
+         * node.
          *
          * @param address {@code host:port}; port 0 selects any free port
          * @return this builder
@@ -579,7 +602,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         /**
          * Sets the group id. The default is 1.
          *
-         * @param group a positive id that is equal on all members
+         * @param group a positive id, which must be the same on all members
          * @return this builder
          */
         public Builder<C, R> group(int group) {
@@ -589,9 +612,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
 
         /**
          * Opens the storage, replays the journal, binds the port and starts the node. The node accepts calls
-         * immediately; they wait until there is a leader.
+         * immediately, but the calls wait until there is a leader.
          *
-         * <p>Each start needs a new state machine object, because the journal is replayed into it.
+         * <p>Each start needs a new state machine object, because the node applies the commands in the journal to that
+         * object again.
          *
          * <p>A running node keeps the JVM alive until it is closed, even if {@code main} throws. Use
          * try-with-resources, or call {@link System#exit} and close the node in a shutdown hook.

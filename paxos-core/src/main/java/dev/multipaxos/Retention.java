@@ -5,20 +5,23 @@ import java.util.List;
 
 /**
  * Controls how much of the journal (write-ahead log) a node retains and when it takes snapshots. The settings may
- * differ between members. Change one with the {@code with} methods. {@link PaxosNode.Builder#start} validates all of
- * them together.
+ * differ between members. Use the {@code with} methods to change a setting. {@link PaxosNode.Builder#start} validates
+ * all settings together.
  *
  * <p>These settings apply to the disk. {@link Limits#retainedBytes} limits the log that is kept in memory.
  *
- * @param snapshotEveryBytes the growth of the journal, in bytes, after which the next snapshot is taken. Default 128
- *     MiB. A smaller value speeds up startup but writes more. With 0, snapshots are taken only on demand
- * @param keepBytes the minimum bytes of journal to retain despite a snapshot, so that lagging members can catch
- *     up without a snapshot transfer. Default 64 MiB. A larger value uses more disk space
+ * @param snapshotEveryBytes the number of bytes by which the journal grows before the next snapshot is taken. Default
+ *     128 MiB. A smaller value speeds up startup, but causes more disk writes. With 0, snapshots are taken only on
+ *     demand
+ * @param keepBytes the minimum amount of journal, in bytes, that is retained even if a snapshot covers it. Lagging
+ *     members can use this part to catch up without a snapshot transfer. Default 64 MiB. A larger value uses more disk
+ *     space
  * @param transferBytesPerSecond the rate at which a snapshot is sent to a member. At least 1 KiB/s, default 64 MiB/s. A
- *     higher rate lets the member recover sooner, but leaves less network and disk bandwidth for other work
- * @param unprovedBytes the additional bytes of journal that are retained until a startup has verified that {@link
- *     StateMachine#restore} can read the output of {@link Snapshot#writeTo}. Default 3 GiB. A larger value allows more
- *     time to detect unreadable snapshots, but uses more disk space. With 0, every snapshot is trusted immediately
+ *     higher rate lets the receiving member recover sooner, but leaves less network and disk bandwidth for other work
+ * @param unprovedBytes the additional amount of journal, in bytes, that is retained as a fallback while snapshots are
+ *     unverified. A snapshot is verified when a restart of the node shows that {@link StateMachine#restore} can read
+ *     the output of {@link Snapshot#writeTo}. Default 3 GiB. A larger value allows more time to detect unreadable
+ *     snapshots, but uses more disk space. With 0, every snapshot is trusted immediately
  */
 public record Retention(long snapshotEveryBytes, long keepBytes, long transferBytesPerSecond, long unprovedBytes) {
 
@@ -56,8 +59,9 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
     }
 
     /**
-     * {@return the default settings} They take a snapshot every 128 MiB of journal, retain 64 MiB, transfer at 64
-     * MiB/s, and retain another 3 GiB until a snapshot has been restored.
+     * {@return the default settings} With these settings, a node takes a snapshot after every 128 MiB of journal,
+     * retains 64 MiB of journal, and sends snapshots at 64 MiB/s. It retains another 3 GiB of journal until it has
+     * verified a snapshot by restoring it.
      */
     public static Retention defaults() {
         return new Retention(128L << 20, 64L << 20, 64L << 20);
@@ -95,7 +99,7 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
     }
 
     /**
-     * Sets how much additional journal is retained until a snapshot has been restored.
+     * Sets how much additional journal is retained until the node has verified a snapshot by restoring it.
      *
      * @param unprovedBytes the size, in bytes, or 0 to trust every snapshot immediately
      * @return the modified copy

@@ -16,8 +16,8 @@ final class SecurityDiagnosis {
     private static final Duration NOTICE_MAX = Duration.ofDays(30);
 
     /**
-     * A short-lived certificate is reported in the last fifth of its validity period. Automatic renewal usually happens
-     * after half or two thirds of that period, so the warning means that the renewal has failed.
+     * A short-lived certificate causes a warning during the last fifth of its validity period. Automatic renewal
+     * usually happens after half or two thirds of that period, so the warning means that the renewal has failed.
      */
     private static final int NOTICE_FRACTION = 5;
 

@@ -9,13 +9,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificates and storage keys of a node or a host. Problems with them do not affect a running process, which
- * keeps its connections and the keys that it has loaded. They affect the next restart.
+ * The status of the TLS certificates and the disk encryption keys of a node or a host. A running process keeps its open
+ * connections and the keys that it has loaded, so a problem with the certificates or keys may have no effect until the
+ * next restart.
  *
  * @param tls the certificates of the transport
  * @param encryption the keys of the storage
- * @param checkedAt the time, on the member's clock, at which the certificates were checked; the epoch if there are no
- *     certificates
+ * @param checkedAt the time, on the member's clock, at which the certificates were checked, or the Unix epoch if there
+ *     are no certificates
  */
 public record SecurityStatus(CertificateStatus tls, EncryptionStatus encryption, Instant checkedAt) {
 
@@ -24,7 +25,8 @@ public record SecurityStatus(CertificateStatus tls, EncryptionStatus encryption,
             new SecurityStatus(CertificateStatus.NONE, EncryptionStatus.NONE, Instant.EPOCH);
 
     /**
-     * Resets the time to the epoch if there are no certificates, so that statuses do not differ only in an unused time.
+     * Sets {@code checkedAt} to the Unix epoch if there are no certificates. The time is unused in that case, and
+     * should not make two otherwise equal statuses differ.
      */
     public SecurityStatus {
         Objects.requireNonNull(encryption, "encryption");

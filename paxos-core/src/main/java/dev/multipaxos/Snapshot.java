@@ -11,12 +11,13 @@ import java.io.OutputStream;
 public interface Snapshot {
 
     /**
-     * Writes the captured state. This method runs on a library thread other than the apply thread. Only a startup
-     * verifies that {@code restore} can read all of the output. Until then, the log after the previous snapshot is
-     * retained, up to {@link Retention#unverifiedSnapshotLogBytes}.
+     * Writes the captured state. This method runs on a library thread other than the apply thread. The node does not
+     * find out whether {@code restore} can read all of the output until the node restarts. As a fallback until then,
+     * the node retains the journal that was written since the previous snapshot, up to the limit {@link
+     * Retention#unverifiedSnapshotLogBytes}.
      *
-     * @param out the destination, which does not need to be closed or buffered. Any stream that wraps it, such as a
-     *     {@link java.io.BufferedOutputStream}, must be flushed at the end
+     * @param out the destination, which does not need to be closed or buffered. If you wrap {@code out} in another
+     *     stream, such as a {@link java.io.BufferedOutputStream}, flush that stream before returning
      * @throws IOException if {@code out} fails
      */
     void writeTo(OutputStream out) throws IOException;

@@ -27,8 +27,8 @@ public interface StateMachine<C, R> {
         long slot();
 
         /**
-         * {@return the log time, which is the same on every member and never decreases} It may run fast for minutes
-         * after a machine was suspended or a clock was set.
+         * {@return the log time, which is the same on every member and never decreases} After a computer was suspended
+         * or its clock was adjusted, log time may advance faster than real time for several minutes.
          */
         Instant logTime();
 
@@ -41,9 +41,9 @@ public interface StateMachine<C, R> {
         }
 
         /**
-         * {@return the session of the client or member that sent the command, or 0 for queries and timers} A state
-         * machine that uses {@link StateMachine#sessionEnded} or timers gets 0 until those features are enabled, so it
-         * is notified of the end of every session that it has seen.
+         * {@return the session of the client or member that sent the command, or 0 for queries and timers} If the state
+         * machine uses {@link StateMachine#sessionEnded} or timers, this method also returns 0 until the cluster has
+         * enabled those features. The state machine thus never sees a session that could end without a notification.
          */
         default long session() {
             return 0;
@@ -51,21 +51,20 @@ public interface StateMachine<C, R> {
     }
 
     /**
-     * Applies a command. This method must not throw. An exception stops the group on this node and, because it is
-     * deterministic, on every other node until the code is fixed. If a command cannot be carried out, return a result
-     * that reports the error.
+     * Applies a command. This method must not throw. An exception stops the group on this node. Because the state
+     * machine is deterministic, every other node throws the same exception and also stops, until the code is fixed. If
+     * a command cannot be carried out, return a result that reports the error.
      *
      * @param at the command's position in the log
      * @param command the command
      * @return the result for the caller that proposed the command; may be null if the result codec can encode null. If
-     *     the result cannot be encoded, the command is still applied and the only consequence is that the caller does
-     *     not receive the result
+     *     the result cannot be encoded, the command is still applied, but the caller does not receive the result
      */
     R apply(Context at, C command);
 
     /**
-     * Executes a query from a client that is not a member. This method must not modify the state. Members use {@link
-     * PaxosNode#reader} instead.
+     * Executes a query from a client that is not a member. This method must not modify the state. Code that runs on a
+     * member reads the state through {@link PaxosNode#reader} instead.
      *
      * @param query the query, which is encoded with the command codec
      * @return the result, which is encoded with the result codec
@@ -80,7 +79,7 @@ public interface StateMachine<C, R> {
      * Executes a query with access to the log position. The node calls this overload, which by default delegates to
      * {@link #query(Object)}.
      *
-     * @param at the last slot applied on this node, and the log time after it
+     * @param at the last slot that this node has applied, and the log time as of that slot
      * @param query the query, as for {@link #query(Object)}
      * @return the result, which is encoded with the result codec
      */
@@ -89,9 +88,9 @@ public interface StateMachine<C, R> {
     }
 
     /**
-     * Returns the part of the state that a command changes or a query reads, so that a {@link Watch} is only
-     * re-evaluated when its result may have changed. A command affects the queries that have an equal topic or no
-     * topic.
+     * Returns a topic, which identifies the part of the state that a command changes or a query reads. The node uses
+     * topics to re-evaluate a {@link Watch} only when the watch's result may have changed. A command affects a query if
+     * the two have the same topic, or if either has no topic.
      *
      * @param commandOrQuery a command or a query
      * @return the topic, such as a key; or null (the default) if any part of the state may be involved
@@ -101,9 +100,9 @@ public interface StateMachine<C, R> {
     }
 
     /**
-     * Returns the time at which {@link #onTimer} should next be called. The node calls this method around every slot,
-     * so it must be fast, have no side effects, and depend only on the state. Keep deadlines in the state and in
-     * snapshots.
+     * Returns the time at which {@link #onTimer} should next be called. The node calls this method for every slot, so
+     * the method must be fast, have no side effects, and depend only on the state. Store timer deadlines as part of the
+     * state, and include them in snapshots.
      *
      * @return the earliest deadline in log time, or null (the default) if there is none
      */
@@ -112,49 +111,51 @@ public interface StateMachine<C, R> {
     }
 
     /**
-     * Called when the log time has reached {@link #nextTimer}, even if no commands are being proposed. It is called at
-     * most once per slot, before the slot's commands, and in the same slot on every member. Handle everything that is
-     * due by {@link Context#logTime}; any remaining work waits for the next command or for one second. Like {@link
-     * #apply}, this method must not throw.
+     * Called when the log time has reached {@link #nextTimer}, even if no commands are being proposed. This method is
+     * called at most once per slot, before the slot's commands, and in the same slot on every member. Handle all work
+     * that is due at or before {@link Context#logTime}. If due work remains, the method is called again with the next
+     * command, or after one second if no command arrives. Like {@link #apply}, this method must not throw.
      *
-     * <p>Timers are enabled once every member runs a library version that supports them and the same application
-     * version as the leader.
+     * <p>Timers are enabled once two conditions hold: every member runs a library version that supports timers, and
+     * every member runs the same application version as the leader.
      *
      * @param at the position in the log
      */
     default void onTimer(Context at) {}
 
     /**
-     * Called when a session has ended because its client closed it, it timed out, or it was evicted. No command of the
-     * session will be applied afterwards. This method is called at the same log position on every member. Like {@link
-     * #apply}, it must not throw. It is enabled together with timers.
+     * Called when a client session has ended. A session ends when it is closed by its client, times out, or is evicted.
+     * No command of the session will be applied afterwards. This method is called at the same log position on every
+     * member. Like {@link #apply}, it must not throw. Calls to this method are enabled at the same time as timers; see
+     * {@link #onTimer}.
      *
      * @param at the position in the log
-     * @param session the session, as returned by {@link Context#session}; it may never have sent a command
+     * @param session the session, as returned by {@link Context#session}; it is possible that the state machine has
+     *     seen no command from this session
      */
     default void sessionEnded(Context at, long session) {}
 
     /**
-     * Computes a digest of the state, which the members compare to detect divergence. It is called periodically, at the
-     * same log position on every member.
+     * Computes a digest of the state, which the members compare to detect divergence. This method is called
+     * periodically, at the same log position on every member.
      *
-     * <p>Equal states must have equal digests on all machines and after {@link #restore}, so do not use the {@code
-     * hashCode} of an enum, an array or an object that does not override it. Compute the digest from the data in
-     * memory, because an incrementally maintained checksum does not detect memory corruption. Commands wait while this
-     * method runs, so digest a different part of a large state on each call. {@code docs/guide/differing-copies.md} has
-     * an example.
+     * <p>Equal states must have equal digests on all machines, and also after {@link #restore}. Therefore, do not use
+     * an identity-based {@code hashCode}, such as that of an enum, an array, or a class that does not override the
+     * method. Compute the digest from the data in memory, because an incrementally maintained checksum does not detect
+     * memory corruption. Commands wait while this method runs. If the state is large, include only a part of it in each
+     * digest, and select a different part on each call. {@code docs/guide/differing-copies.md} has an example.
      *
-     * @param at the last applied slot and the log time after it. Both are the same on every member, so they can be used
-     *     to select the part to digest
-     * @return the digest, or empty (the default), in which case only results are compared
+     * @param at the last applied slot and the log time as of that slot. Both are the same on every member, so they can
+     *     be used to select the part to digest
+     * @return the digest, or empty (the default). Without a digest, the members compare only the results of commands
      */
     default OptionalLong digest(Context at) {
         return OptionalLong.empty();
     }
 
     /**
-     * Captures the state, which is written later. This method must be fast; it may copy the state or share immutable
-     * parts of it.
+     * Captures the state so that it can be written to disk later. This method must be fast. The returned snapshot may
+     * contain a copy of the state, or may share immutable data with the state machine.
      *
      * @return the captured state
      */
@@ -164,8 +165,8 @@ public interface StateMachine<C, R> {
      * Replaces the state with a snapshot, which may come from another member.
      *
      * @param in the output of {@link Snapshot#writeTo}
-     * @throws IOException if {@code in} fails or is malformed; the node then stops, and its next startup does not use
-     *     an unverified snapshot
+     * @throws IOException if {@code in} fails or is malformed. The node then stops. If the snapshot was unverified (it
+     *     had never been restored successfully), the next startup does not use it
      */
     void restore(InputStream in) throws IOException;
 }

@@ -9,13 +9,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a node's state machine by passing it to a query function. Obtain a reader from {@link PaxosNode#reader}. The
- * application then needs no reference to the state machine, and cannot accidentally read it while a command is
- * modifying it.
+ * Reads a node's state by passing the state machine to a query function. Obtain a reader from {@link PaxosNode#reader}.
+ * The application then needs no reference to the state machine, and cannot accidentally read the state while a command
+ * is modifying it.
  *
  * <p><b>Threading.</b> The methods may be called from any thread and do not block. The query runs on the apply thread
- * ({@code paxos-ID-apply}) between two commands, so it must be fast and must not modify the state. Its result is used
- * on other threads and must not share data that later commands modify: return a number or a copy, not the map itself.
+ * ({@code paxos-ID-apply}) between two commands, so it must be fast and must not modify the state. The query's result
+ * is used on other threads, so the result must not refer to data that later commands modify. For example, if the state
+ * is a map, return a number or a copy of the map, not the map itself.
  *
  * @param <S> the type of the state machine
  */
@@ -98,7 +99,8 @@ public final class StateReader<S> {
      * {@link Timing#callDeadline}.
      *
      * @param freshness the freshness requirement
-     * @param query computes the result from the state machine and a context with the last applied slot and the log time
+     * @param query computes the result. It receives the state machine and a context, which contains the last applied
+     *     slot and the log time
      * @param <T> the type of the result
      * @return a future as described for {@link #read(Freshness, Function, Duration)}
      */
@@ -109,12 +111,12 @@ public final class StateReader<S> {
     }
 
     /**
-     * Notifies a listener of the current result of a query, and again whenever the result changes as this member
-     * applies commands. The latest result is always delivered, but intermediate results may be skipped. The query is
-     * re-evaluated after every command or every few commands, so it must be fast.
+     * Passes the current result of a query to a listener. The listener is notified again whenever the commands that
+     * this member applies change the result. The latest result is always delivered, but intermediate results may be
+     * skipped. The query is re-evaluated after every command or every few commands, so it must be fast.
      *
-     * <p>Both functions run on the apply thread. If either throws, the watch ends and the error is logged.
-     * Notifications end when the node stops.
+     * <p>The query and the listener both run on the apply thread. If either throws, the watch ends and the error is
+     * logged. Notifications end when the node stops.
      *
      * @param query computes the result from the state machine. Results are compared with {@code equals}, so they must
      *     not share data that later commands modify

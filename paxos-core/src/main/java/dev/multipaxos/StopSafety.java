@@ -8,14 +8,16 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The result of checking whether one more member can be stopped and restarted while the cluster keeps serving.
+ * The result of checking whether a member can be stopped and restarted while the cluster keeps serving. The check takes
+ * into account members that are already down.
  *
- * <p>Stopping a member is safe if the remaining available members can both elect a leader and choose values under the
- * current quorum system, one of them has a state machine, no membership change is in progress, and no known problem
- * would prevent the member from restarting. A member is available if it responds, is {@linkplain NodeHealth#isReady
- * ready}, and does not lag behind the others.
+ * <p>Stopping a member is safe if four conditions hold. First, the remaining available members can both elect a leader
+ * and choose values under the current quorum system. Second, at least one of those members has a state machine. Third,
+ * no membership change is in progress. Fourth, no known problem would prevent the stopped member from restarting. A
+ * member is available if it responds, is {@linkplain NodeHealth#isReady ready}, and does not lag behind the others.
  *
- * <p>The result describes one moment and is not a lock. Two operators can both see "safe" and stop two members.
+ * <p>The result describes one moment and is not a lock. If two operators run the check at the same time, both can see
+ * "safe" and each can then stop a different member.
  *
  * @param members the ids of the current members, in ascending order; empty if no member responded
  * @param unavailable the members that do not count towards a quorum, each with the reason
@@ -23,7 +25,7 @@ import java.util.stream.Collectors;
  */
 public record StopSafety(List<Integer> members, Map<Integer, String> unavailable, Map<Integer, String> unsafe) {
 
-    /** Copies the collections, and sorts the maps by member. */
+    /** Copies the collections, and sorts the maps by member id. */
     public StopSafety {
         members = List.copyOf(members);
         unavailable = Collections.unmodifiableMap(new TreeMap<>(unavailable));
@@ -31,8 +33,8 @@ public record StopSafety(List<Integer> members, Map<Integer, String> unavailable
     }
 
     /**
-     * Evaluates statuses that were just collected. The membership and its quorum system come from the status that is
-     * furthest in the log.
+     * Evaluates statuses that were just collected. The membership and its quorum system are taken from the status of
+     * the member that has applied the most slots.
      *
      * @param statuses the status of each member that responded; the other members count as unavailable
      * @return the result
@@ -41,13 +43,13 @@ public record StopSafety(List<Integer> members, Map<Integer, String> unavailable
         return StopSafetyRule.evaluate(statuses);
     }
 
-    /** {@return whether any single member may be stopped} */
+    /** {@return whether it is safe to stop one member, no matter which} */
     public boolean isSafe() {
         return !members.isEmpty() && unsafe.isEmpty();
     }
 
     /**
-     * Checks whether a particular member may be stopped.
+     * Checks whether it is safe to stop a particular member.
      *
      * @param member the member's id
      * @return whether stopping the member is safe; false if no member has this id

@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Computes a {@link StopSafety}. It counts votes with the protocol's own {@link Configuration}. */
+/**
+ * Computes a {@link StopSafety}. This class checks quorums with {@link Configuration}, the same class that the protocol
+ * uses.
+ */
 final class StopSafetyRule {
 
     private final NodeStatus furthest;
@@ -93,8 +96,9 @@ final class StopSafetyRule {
     }
 
     /**
-     * Members that run an earlier library version do not report their quorum sizes, so the sizes are taken from the
-     * most up-to-date member that reports them for the same member list.
+     * Members that run an earlier library version do not report their quorum sizes. This method therefore considers
+     * only members that report the sizes and have the current member list, and takes the sizes from the most up-to-date
+     * of those members.
      */
     private @Nullable Configuration configuration() {
         return responses.values().stream()
@@ -114,7 +118,10 @@ final class StopSafetyRule {
         return new Configuration(new Quorums(count, membership.phase1(), membership.phase2()), voters);
     }
 
-    /** Checks the quorums of both phases, because stopping the leader, or losing it meanwhile, requires an election. */
+    /**
+     * Checks the quorums of both phases. Phase 1 matters because an election is needed if the stopped member is the
+     * leader, or if the leader fails while that member is down.
+     */
     private static boolean isQuorum(Configuration configuration, List<NodeStatus> voters) {
         long votes = 0;
         for (NodeStatus voter : voters) {
@@ -132,8 +139,8 @@ final class StopSafetyRule {
     }
 
     /**
-     * A member can only restart if it has its keys and certificate files, and the other members have valid
-     * certificates.
+     * A member can restart only if two conditions hold: it has its keys and certificate files, and the other members
+     * have valid certificates.
      */
     private @Nullable String whyNoRestart(int member) {
         for (NodeStatus status : responses.values()) {

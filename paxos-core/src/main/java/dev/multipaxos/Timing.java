@@ -5,43 +5,50 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The intervals and timeouts of a node. They may differ between members, although that is rarely useful. Change one
- * with the {@code with} methods. {@link PaxosNode.Builder#start} validates all of them together.
+ * The intervals and timeouts of a node. They may differ between members, although that is rarely useful. Use the {@code
+ * with} methods to change a setting. {@link PaxosNode.Builder#start} validates all settings together.
  *
- * @param tick the interval at which the protocol's clock advances; the other durations are rounded up to whole ticks. 1
- *     ms to 1 s, default 10 ms. A shorter tick causes more wake-ups, and a longer one makes the other durations coarser
- * @param heartbeat the heartbeat interval of an idle leader, which is also the delay before a lost message is resent.
- *     One tick to 1 minute, default 50 ms. A shorter interval sends more messages, and a longer one delays
- *     retransmission
+ * @param tick the interval at which the protocol's clock advances; the other durations are rounded up to whole ticks.
+ *     The range is 1 ms to 1 s, and the default is 10 ms. A shorter tick wakes the node's thread more often, and a
+ *     longer tick makes the other durations coarser
+ * @param heartbeat the interval between the heartbeats of an idle leader. A lost message is also resent after this
+ *     interval. The range is one tick to 1 minute, and the default is 50 ms. A shorter interval causes more messages,
+ *     and a longer interval delays retransmission
  * @param election the election timeout T. A follower starts an election when it has not heard from a leader for a
- *     random time in [T, 2T). 4 × {@code heartbeat} to 10 minutes, default 250 ms. A shorter timeout speeds up
- *     failover, but causes needless elections when a machine or its garbage collector pauses for that long. During
- *     repeated elections, T grows up to eightfold and later shrinks again automatically
- * @param callDeadline the default request timeout. 1 ms to 1 day, default 10 s. With a shorter timeout, more requests
- *     end without a result. With a longer one, more requests wait while there is no leader
- * @param lease the duration of the lease that the leader requests with every heartbeat, for {@link Consistency#LEASE}
- *     reads. Zero (the default) disables leases; otherwise 2 × {@code heartbeat} to {@code election}. Usually set it to
- *     {@code election}, which does not slow down failover, and use the same value on every member, because no member
- *     grants a longer lease than its own setting. After startup, a member stays out of elections for this long, or for
- *     the duration of the leases that it may have granted before. See {@link #LEASE_MARGIN} and {@link
+ *     random time in [T, 2T). The timeout must be between 4 × {@code heartbeat} and 10 minutes, and the default is 250
+ *     ms. A shorter timeout speeds up failover, but causes needless elections if a machine stalls, or garbage
+ *     collection pauses the process, for as long as the timeout. During repeated elections, T grows up to eightfold and
+ *     later shrinks again automatically
+ * @param callDeadline the default request timeout. The range is 1 ms to 1 day, and the default is 10 s. With a shorter
+ *     timeout, more requests end without a result. With a longer timeout, more requests wait while there is no leader
+ * @param lease the duration of the lease that the leader requests with every heartbeat. The leader needs a lease to
+ *     serve {@link Consistency#LEASE} reads locally. Zero (the default) disables leases. Any other value must be
+ *     between 2 × {@code heartbeat} and {@code election}. The usual choice is {@code election}; a lease of that length
+ *     does not slow down failover. Use the same value on every member, because no member grants a lease that is longer
+ *     than its own setting. After startup, a member takes no part in elections for this duration, or for the duration
+ *     of any leases that it may have granted before it restarted. See {@link #LEASE_MARGIN} and {@link
  *     Consistency#LEASE} for the clock requirements
  */
 public record Timing(Duration tick, Duration heartbeat, Duration election, Duration callDeadline, Duration lease) {
 
-    /** A difference in clock rates that is harmless to leases: 1%. Leases tolerate more; see {@link #LEASE_MARGIN}. */
+    /**
+     * A difference between clock rates (1%) that is harmless to leases. This value is not the limit: leases tolerate
+     * differences up to {@link #LEASE_MARGIN}.
+     */
     public static final double LEASE_DRIFT = 0.01;
 
     /**
-     * The fraction of a lease (20%) that the leader does not rely on, because its clock may be slower than a grantor's.
-     * Leases are safe as long as the rates of any two members' monotonic clocks differ by no more than this. Time
-     * synchronization changes these rates, possibly in opposite directions on two members: ntpd by 0.05% and chrony by
-     * 8.3% by default, and Linux allows 10%.
+     * The fraction of a lease (20%) that the leader does not rely on, because the leader's clock may be slower than the
+     * clock of a member that granted the lease. Leases are safe as long as the rates of any two members' monotonic
+     * clocks differ by no more than this fraction. Time synchronization changes these rates, possibly in opposite
+     * directions on two members. By default, ntpd changes a rate by up to 0.05% and chrony by up to 8.3%. Linux allows
+     * changes of up to 10%.
      */
     public static final double LEASE_MARGIN = 0.2;
 
     /**
-     * The time after which a session without commands expires: 60 s of log time. It affects the replicated state and
-     * must be the same on every member, so it is not configurable.
+     * The time after which a session without commands expires: 60 s of log time. The timeout affects the replicated
+     * state and must be the same on every member, so it is not configurable.
      */
     public static final Duration SESSION_TIMEOUT = Duration.ofSeconds(60);
 
@@ -67,8 +74,8 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
     }
 
     /**
-     * {@return settings for machines on a local network that do not pause} The tick is 10 ms, the heartbeat interval 20
-     * ms and the election timeout 120 ms.
+     * {@return settings for a local network whose machines have no long pauses} The tick is 10 ms, the heartbeat
+     * interval 20 ms and the election timeout 120 ms.
      */
     public static Timing lan() {
         return defaults().withHeartbeat(Duration.ofMillis(20)).withElectionTimeout(Duration.ofMillis(120));
@@ -153,7 +160,9 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
         return new Timing(tick, heartbeat, election, callDeadline, lease);
     }
 
-    /** {@return how long a leader relies on a lease: its duration less {@link #LEASE_MARGIN}} */
+    /**
+     * {@return how long a leader relies on a lease: the lease duration, reduced by the fraction {@link #LEASE_MARGIN}}
+     */
     public Duration leaseUse() {
         return Duration.ofNanos((long) (lease.toNanos() * (1 - LEASE_MARGIN)));
     }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Checks that each deprecated name still has the effect of its successor. */
+/** Checks that each deprecated name still has the same effect as the name that replaced it. */
 @SuppressWarnings("deprecation")
 class DeprecatedNamesTest {
 

@@ -9,8 +9,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that an invalid membership change is rejected on the caller's side. A member that received such a request would
- * close the connection.
+ * Tests that an invalid membership change is rejected on the caller's side. If such a request were sent, the receiving
+ * member would close the connection.
  */
 class MembersRequestTest {
 

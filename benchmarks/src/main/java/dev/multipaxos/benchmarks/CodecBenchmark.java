@@ -109,7 +109,7 @@ public class CodecBenchmark {
         }
 
         @Override
-        public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+        public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
             throw new IllegalStateException("unexpected control message: " + controlMessage);
         }
     }

@@ -9,9 +9,9 @@ import java.util.Objects;
 /**
  * An immutable range of bytes in an array, compared by content.
  *
- * <p>Arrays are wrapped without copying, so the caller must not modify an array after passing it in. The library uses
- * this class instead of {@link ByteBuffer}, whose position is mutable, and instead of Netty buffers, whose reference
- * counts the protocol would have to manage.
+ * <p>Arrays are wrapped without copying, so the caller must not modify an array after passing it in. The library does
+ * not use {@link ByteBuffer} for this purpose, because a buffer's position is mutable. It does not use Netty buffers
+ * either, because the protocol would have to manage their reference counts.
  */
 public final class Bytes {
 
@@ -62,7 +62,9 @@ public final class Bytes {
         return wrap(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** {@return the backing array, in which the bytes start at {@link #offset}} The caller must not modify it. */
+    /**
+     * {@return the backing array, in which the bytes start at {@link #offset}} The caller must not modify the array.
+     */
     public byte[] array() {
         return array;
     }

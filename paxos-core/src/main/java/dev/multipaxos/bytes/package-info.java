@@ -1,6 +1,6 @@
 /**
- * Provides an immutable byte sequence. This is a leaf package, so that the service interfaces and the protocol can both
- * use it without importing each other.
+ * Provides an immutable byte sequence. This package depends on no other package of the library. The service interfaces
+ * and the protocol can therefore both use it without importing each other.
  */
 @NullMarked
 package dev.multipaxos.bytes;

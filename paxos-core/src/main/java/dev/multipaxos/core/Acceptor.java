@@ -11,8 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The Paxos acceptor, which keeps the node's promises and votes ({@code docs/internals/protocol.md} §4 and §5). It
- * responds to every node; the proposer decides whose votes count. The promised ballot never decreases.
+ * The Paxos acceptor, which keeps the node's promises and votes ({@code docs/internals/protocol.md} §4 and §5). The
+ * acceptor responds to requests from any node, and leaves it to the proposer to decide which nodes' votes count. The
+ * promised ballot never decreases.
  */
 final class Acceptor {
 
@@ -23,7 +24,8 @@ final class Acceptor {
 
     private Ballot promised; // This ballot is never lower than the ballot of an entry in the log.
 
-    // The votes of this turn, which are sent together at its end. Empty between turns.
+    // The votes cast in this turn (one iteration of the event loop). They are sent together when the turn ends, so the
+    // set is empty between turns.
     private SlotRanges voted = SlotRanges.EMPTY;
     private Ballot votedAt = Ballot.ZERO;
 
@@ -40,8 +42,8 @@ final class Acceptor {
     }
 
     /**
-     * Responds from the current state, starting at the first slot that the candidate still needs. A retry is handled
-     * like the first request.
+     * Responds with the acceptor's current state. The response starts at the first slot that the candidate still needs.
+     * A retry is handled like the first request.
      */
     void onPrepare(int from, Prepare message, Effects effects) {
         if (message.ballot().isBelow(promised)) {
@@ -56,7 +58,8 @@ final class Acceptor {
         UnknownSlots unknown = log.unknown().within(Math.max(covered, learner.chosenUpTo() + 1), Long.MAX_VALUE);
         Answer answer = new Answer(from, message, effects);
         List<Unknown> before =
-                // These ranges were lost since the last chunk. No chunk covers them, and the next chunk lists them.
+                // These ranges follow the last chunk sent, and the disk has lost their contents. No chunk of the
+                // response covers them; the next chunk reports them as unknown.
                 new ArrayList<>();
         for (Unknown lost : unknown.ranges()) {
             if (covered < lost.first()) {
@@ -72,9 +75,10 @@ final class Acceptor {
     }
 
     /**
-     * Adds a lost range to a list of adjacent ranges. Ranges that do not fit into a message are merged into the last
-     * one, with the highest ballot. The merged range still covers only lost slots, and its ballot still bounds every
-     * lost vote.
+     * Adds a range of slots that the disk has lost to a list of adjacent lost ranges. If the list already has as many
+     * ranges as fit into a message, the new range is merged into the last range, which takes the higher of the two
+     * ballots. The merged range still covers only lost slots, and its ballot is still an upper bound on the ballot of
+     * every lost vote.
      */
     private static void addLostRange(Unknown lost, List<Unknown> before) {
         if (before.size() == Promise.UNKNOWN_MAX) {
@@ -86,8 +90,8 @@ final class Acceptor {
     }
 
     /**
-     * The chunked response to a {@code Prepare}. Its size is limited to the amount that every transport can buffer,
-     * because a transport would drop the same part of a longer response on every retry.
+     * The response to a {@code Prepare}, which is sent in chunks. The total size is limited to the amount that every
+     * transport can buffer. If the response were longer, a transport would drop the same part of it on every retry.
      */
     private final class Answer {
         private final int to;
@@ -148,7 +152,7 @@ final class Acceptor {
         }
     }
 
-    /** Handles a retransmission like a first request, against the current state. */
+    /** Handles an {@code Accept} according to the current state. A retransmission is treated like a first request. */
     void onAccept(int from, Accept message, Effects effects) {
         Ballot ballot = message.ballot();
         long slot = message.slot();
@@ -157,11 +161,14 @@ final class Acceptor {
             return;
         }
         if (slot <= log.base() || isOtherwiseChosen(slot, message.value())) {
-            vote(ballot, SlotRanges.EMPTY, effects); // The leader will fetch the chosen value and compare it.
+            // The leader will fetch the chosen value and compare it with its own proposal.
+            vote(ballot, SlotRanges.EMPTY, effects);
             return;
         }
         if (slot > log.end()) {
-            return; // Never grow the log to a slot number from the network. The watermark triggers catch-up.
+            // A slot number from the network must never enlarge the log. This node catches up once it sees the leader's
+            // commit index.
+            return;
         }
         if (log.isVotedAt(slot, ballot)) {
             Invariants.oneValuePerBallot(slot, ballot, log.value(slot), message.value());
@@ -183,9 +190,10 @@ final class Acceptor {
     }
 
     /**
-     * Returns whether a different value is chosen in the slot. That does not prove disagreement: a node that learned a
-     * chosen value does not know its ballot, and a leader with an older ballot may still be sending a value that was
-     * never chosen.
+     * Returns whether a different value is chosen in the slot. A different value does not prove that the protocol has
+     * failed. A leader with an older ballot may still be sending a value that was never chosen. This node cannot rule
+     * that out, because a node that merely learned a chosen value does not know the ballot at which the value was
+     * chosen.
      */
     private boolean isOtherwiseChosen(long slot, Value value) {
         return log.isChosen(slot) && !log.value(slot).equals(value);
@@ -210,7 +218,7 @@ final class Acceptor {
         if (votedAt.equals(Ballot.ZERO)) {
             return;
         }
-        learner.recordChosenUpTo(effects); // This record shares the fsync of the votes.
+        learner.recordChosenUpTo(effects); // One fsync makes both this record and the votes durable.
         effects.send(votedAt.node(), new Accepted(votedAt, voted, learner.chosenUpTo()));
         voted = SlotRanges.EMPTY;
         votedAt = Ballot.ZERO;

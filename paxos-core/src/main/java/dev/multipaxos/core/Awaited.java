@@ -1,7 +1,7 @@
 package dev.multipaxos.core;
 
 /**
- * The node that a membership change is waiting for before it can be proposed.
+ * A node that is delaying a membership change. The change cannot be proposed until this node is ready.
  *
  * @param node the node id
  * @param slots the number of slots that the node still lacks, or 0 if it has yet to respond

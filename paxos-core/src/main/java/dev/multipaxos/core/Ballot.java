@@ -3,8 +3,8 @@ package dev.multipaxos.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies one leader's term. Ballots are totally ordered, first by round and then by node. A node uses one ballot
- * for all its roles, and never reuses a ballot after a restart.
+ * Identifies one leader's term. Ballots are totally ordered, first by round and then by node. A node uses the same
+ * ballot in all its Paxos roles, and never reuses a ballot after a restart.
  *
  * @param round an increasing counter; 0 only in {@link #ZERO}
  * @param node the node that leads at this ballot; 0 only in {@link #ZERO}
@@ -17,7 +17,7 @@ public record Ballot(long round, int node) implements Comparable<Ballot> {
     /**
      * Validates the components.
      *
-     * @throws IllegalArgumentException if either is negative, or exactly one of them is 0
+     * @throws IllegalArgumentException if either component is negative, or if exactly one component is 0
      */
     public Ballot {
         if (round < 0 || node < 0 || (round == 0) != (node == 0)) {
@@ -52,8 +52,8 @@ public record Ballot(long round, int node) implements Comparable<Ballot> {
     }
 
     /**
-     * Compares the fields explicitly. This runs many times per slot, and a record's generated method is slow until it
-     * is JIT-compiled.
+     * Compares the fields explicitly. This method runs many times per slot, and the {@code equals} that Java generates
+     * for a record is slow until it is JIT-compiled.
      */
     @Override
     public boolean equals(@Nullable Object other) {

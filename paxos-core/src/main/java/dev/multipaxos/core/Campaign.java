@@ -6,8 +6,9 @@ import dev.multipaxos.core.Message.TakeOver;
 import java.util.List;
 
 /**
- * Coordinates all roles when a tick or a response makes the node acquire, keep or give up leadership. {@link Election}
- * tracks the current phase. No safety decision is made here. An instance is owned by its {@link Replica}.
+ * Coordinates the node's Paxos roles (acceptor, proposer and learner) as the node acquires, keeps or gives up
+ * leadership. Clock ticks and responses from other nodes trigger these changes. {@link Election} tracks the current
+ * phase. This class makes no decision that affects safety. An instance is owned by its {@link Replica}.
  */
 final class Campaign {
 
@@ -63,7 +64,8 @@ final class Campaign {
                 }
             }
             case PRE_VOTING -> {
-                // This comes first, because a new pre-vote would restart the wait for catch-up.
+                // Try to start phase 1 before checking the timer, because a new pre-vote would restart the time that
+                // the candidate waits for missing slots.
                 prepareIfPreVoted(effects);
                 if (election.phase() == Election.Phase.PRE_VOTING) {
                     if (election.isDue()) {
@@ -133,12 +135,14 @@ final class Campaign {
     }
 
     /**
-     * Starts phase 1 once the pre-vote is won. A lagging candidate first catches up for a limited time, since it would
-     * have to do so as leader anyway.
+     * Starts phase 1 once the pre-vote is won. A lagging candidate first spends a limited time fetching the slots that
+     * it lacks, since it would have to fetch them as leader anyway.
      *
-     * <p>A node that is rebuilding its state machine never leads. It may be the only node that knows that a slot is
-     * chosen, while it lacks the value. As leader it would not query that slot in phase 1, whereas another leader does.
-     * A non-member also requests pre-votes, because the responses show which slots it has to fetch, but it never leads.
+     * <p>A node never leads while it is rebuilding its state machine, that is, fetching chosen values that its disk has
+     * lost. Such a node may be the only one that knows that a slot is chosen, and yet lack the slot's value. As leader,
+     * it would skip that slot in phase 1, whereas any other leader would query the slot and recover the value. A
+     * non-member never leads either. It still requests pre-votes, because the responses show which slots it has to
+     * fetch.
      */
     void prepareIfPreVoted(Effects effects) {
         if (election.phase() == Election.Phase.PRE_VOTING
@@ -162,8 +166,8 @@ final class Campaign {
     }
 
     /**
-     * Completes a leadership transfer. This is the last message at the ballot, and the other members have already been
-     * notified of all chosen slots.
+     * Completes a leadership transfer. The {@code TakeOver} message is the last message that this node sends at its
+     * ballot. By then, the other members have already been notified of all chosen slots.
      */
     void handOver(Effects effects) {
         int heir = leadershipTransfer.selectSuccessor();
@@ -174,7 +178,7 @@ final class Campaign {
         }
     }
 
-    /** Becomes leader once elected. This method does not propose in any new slot. */
+    /** Makes this node the leader if it has been elected. This method does not propose any new values. */
     void leadIfElected(Effects effects) {
         if (election.phase() == Election.Phase.PREPARING && proposer.isElected()) {
             election.lead(proposer.ballot());
@@ -182,7 +186,10 @@ final class Campaign {
         }
     }
 
-    /** Sends heartbeats to announce chosen slots or to start a read round. */
+    /**
+     * Sends heartbeats to announce chosen slots or to start a read round, which confirms this node's leadership for
+     * linearizable reads.
+     */
     void sendHeartbeats(Effects effects) {
         sendHeartbeats(0, effects);
     }

@@ -6,16 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Fetches chosen values in bounded chunks from any member that has them, and serves such requests ({@code
- * docs/internals/protocol.md} §6). Two ranges of slots may be missing: the slots after the chosen prefix and, while the
- * state machine is being rebuilt, the slots below the base that the disk has lost. The two are fetched independently.
+ * Fetches missing chosen values, in chunks of limited size, from any member that has them. This class also serves such
+ * requests from other nodes ({@code docs/internals/protocol.md} §6). Two ranges of slots may be missing, and they are
+ * fetched independently. The first range follows the chosen prefix, which is the gapless run of slots that this node
+ * knows to be chosen. The second range exists only while the state machine is being rebuilt. It consists of slots that
+ * the disk has lost and that are no longer in memory, because they are at or below the log's base.
  */
 final class CatchUp {
 
     /**
      * The complete state as an immutable value.
      *
-     * @param chosenUpTo for each seat, the longest chosen prefix that it has reported
+     * @param chosenUpTo for each seat (a node's local index, see {@link Members}), the longest chosen prefix that the
+     *     node has reported
      * @param above the fetch of the slots after the chosen prefix
      * @param lost the fetch of the lost slots that must be applied again
      */
@@ -43,7 +46,8 @@ final class CatchUp {
 
     /** Records the chosen prefix that a member reported. */
     void note(int node, long prefix) {
-        if (node != self) { // This node is skipped, because it may have lost the values of chosen slots.
+        // This node's own report is ignored, because the node may have lost the values of chosen slots.
+        if (node != self) {
             chosenUpTo.raise(members.seatOf(node), prefix);
         }
     }
@@ -58,7 +62,7 @@ final class CatchUp {
         chosenUpTo.forget(seat);
     }
 
-    /** Returns the chosen prefix that the seat has reported. */
+    /** Returns the chosen prefix that the member in this seat has reported. */
     long knownOf(int seat) {
         return chosenUpTo.of(seat);
     }
@@ -78,8 +82,8 @@ final class CatchUp {
     }
 
     /**
-     * Returns whether more slots may be fetched. Slots after a lost range stay in memory until the range is repaired,
-     * so they are only fetched up to the memory budget.
+     * Returns whether more slots may be fetched. Slots that follow a lost range must stay in memory until the lost
+     * range has been fetched. Such slots are therefore fetched only while they fit into the memory budget.
      */
     private boolean hasCapacity(Fetch fetch) {
         boolean piles = fetch == above && learner.isRebuilding();
@@ -87,8 +91,8 @@ final class CatchUp {
     }
 
     /**
-     * Waits one heartbeat interval, since missing slots are usually in flight, then requests them from each member in
-     * turn.
+     * Requests missing slots from one member after another. The first request is delayed by one heartbeat interval,
+     * because missing slots are usually already on their way.
      */
     void onTick(Effects effects) {
         onTick(above, effects);
@@ -104,8 +108,9 @@ final class CatchUp {
     }
 
     /**
-     * Called when the ring may have more free capacity. If the last response filled the ring, this immediately requests
-     * more from the same member, but avoids requests for only a few slots.
+     * Called when space may have been freed in the ring buffer that holds the slots in memory. If the last response
+     * filled the buffer, this method immediately requests more slots from the same member. It does not send a request
+     * if only a few of the missing slots would fit.
      */
     void onCapacityFreed(Effects effects) {
         long missing = known() - prefix(above);
@@ -131,8 +136,9 @@ final class CatchUp {
 
     /**
      * Returns the last slot that a member may have, as far as this node knows. The slots after a lost range are usually
-     * on this node's own disk. Members that reported a slot as chosen may have lost it, while a member that has it may
-     * never have reported it, because followers do not report to each other.
+     * on this node's own disk. The members' reports are not conclusive. A member that reported a slot as chosen may
+     * since have lost the slot. Conversely, a member that has the slot may never have reported it to this node, because
+     * followers do not report to each other.
      */
     private long reach(Fetch fetch, int seat) {
         if (members.node(seat) == self) {
@@ -154,8 +160,9 @@ final class CatchUp {
     }
 
     /**
-     * Serves the slots in memory immediately, and the rest from the journal. Under load, slots leave memory while the
-     * journal is being read, so a requester that was served from only one of the two would never catch up.
+     * Immediately sends the requested slots that are in memory, and reads the other requested slots from the journal.
+     * One request must be served from both sources. Under load, more slots are evicted from memory while the journal is
+     * being read, so a requester that was served from only one source would never catch up.
      */
     void onRequest(int from, CatchUpRequest message, Effects effects) {
         long first = message.fromSlot();
@@ -202,15 +209,16 @@ final class CatchUp {
     }
 
     /**
-     * Called after the values of a reply were learned. If they made progress, immediately requests more from the same
-     * member.
+     * Called after this node has learned the values in a reply. If the values advanced the fetch, this method
+     * immediately requests more slots from the same member.
      */
     void onLearned(int from, CatchUpReply reply, Effects effects) {
         Fetch fetch = learner.isRebuilding() && reply.fromSlot() <= log.base() ? lost : above;
         long last = reply.fromSlot() + reply.values().size() - 1;
         boolean helped = fetch.askedFrom() >= reply.fromSlot() && fetch.askedFrom() <= last && prefix(fetch) >= last;
         int seat = members.seatOf(from);
-        if (helped && reply.more() && prefix(fetch) == last) { // If the prefix is longer, a later part arrived first.
+        // If the prefix extends past this part of the response, a later part has already arrived.
+        if (helped && reply.more() && prefix(fetch) == last) {
             fetch.expectNextPart(last + 1);
         } else if (helped && isBehind(fetch) && hasCapacity(fetch) && reach(fetch, seat) > prefix(fetch)) {
             ask(fetch, seat, effects);

@@ -4,19 +4,22 @@ import dev.multipaxos.core.Message.Holds;
 import java.util.List;
 
 /**
- * Evicts slots from memory ({@code docs/internals/protocol.md} §6). It evicts the slots that all members hold and, when
- * memory is over budget, those that this node has stored durably and applied. Evicted slots remain on disk.
+ * Evicts slots from memory ({@code docs/internals/protocol.md} §6). A member <i>holds</i> a slot once it has stored the
+ * slot durably and applied it. Normally a slot is evicted when all members hold it. If memory is over budget, a slot is
+ * evicted as soon as this node holds it. Evicted slots remain on disk.
  */
 final class Compaction {
 
     /**
      * The complete state as an immutable value.
      *
-     * @param holds for each seat, the prefix that it has reported holding
+     * @param holds for each seat (a node's local index, see {@link Members}), the prefix of the log that the node has
+     *     reported holding
      * @param clearedUpTo the prefix that every member holds and this node has applied
      * @param countdown the ticks until this node next reports the prefix that it holds
-     * @param owedFrom the last slot before the range that is, or will be, applied but is not on this node's disk
-     * @param owedUpTo the last slot of that range, until a snapshot covers it; 0 if there is no such range
+     * @param owedFrom the last slot before the range that is missing from this node's disk. The slots in that range are
+     *     fetched from other members and applied, but are not stored
+     * @param owedUpTo the last slot of the missing range; 0 if there is no such range or a snapshot now covers it
      */
     record State(List<Long> holds, long clearedUpTo, int countdown, long owedFrom, long owedUpTo)
             implements ReplicaState.Part {}
@@ -29,7 +32,7 @@ final class Compaction {
     private final PerMember holds; // This node's own entry is only updated once the prefix is durable.
     private long clearedUpTo; // This is at most the last applied slot, and never decreases between restarts.
     private int countdown;
-    private long owedFrom; // The disk has lost (owedFrom, owedUpTo], which is fetched from other members.
+    private long owedFrom; // The disk has lost the slots in (owedFrom, owedUpTo]. They are fetched from other members.
     private long owedUpTo;
 
     Compaction(int self, Parameters parameters, Members members, ReplicatedLog log, Learner learner) {
@@ -52,9 +55,9 @@ final class Compaction {
     }
 
     /**
-     * Reports the prefix that this node holds to the leader and, after an fsync, to itself. The reports continue until
-     * all members are known to hold the prefix. They are always sent during a membership change, because the leader
-     * then depends on them.
+     * Reports which prefix of the log this node holds. The report is sent to the leader, and also to this node itself,
+     * which receives it after an fsync. The reports continue until all members are known to hold the prefix. During a
+     * membership change the reports never stop, because the leader then depends on them.
      */
     void onTick(int leader, Effects effects) {
         if (--countdown > 0) {
@@ -74,9 +77,10 @@ final class Compaction {
     }
 
     /**
-     * Under load, memory would fill up between two heartbeats. So a node whose ring is more than half full reports its
-     * prefix to itself each time it has applied an eighth of a ring. A node that is over its memory limit does so
-     * whenever it has applied a slot.
+     * Sends additional reports of the applied prefix to this node itself, so that slots can be evicted sooner. With
+     * only one report per heartbeat, memory would fill up under load. If the ring buffer of slots is more than half
+     * full, the node reports each time it has applied as many slots as fill an eighth of the buffer. If the node is
+     * over its memory limit, it reports after every applied slot.
      *
      * @param before the last applied slot before this call
      */
@@ -110,7 +114,7 @@ final class Compaction {
         holds.raise(members.seatOf(from), message.upTo());
     }
 
-    /** Returns the seats that have reported holding this prefix. */
+    /** Returns the seats of the members that have reported holding this prefix. */
     long holding(long prefix) {
         return holds.atLeast(prefix);
     }
@@ -120,13 +124,14 @@ final class Compaction {
         holds.forget(seat);
     }
 
-    /** Returns how much of a prefix that this node has applied is also on its disk. */
+    /** Given a prefix that this node has applied, returns the end of the part that is also on this node's disk. */
     private long durable(long prefix) {
         return owedUpTo == 0 ? prefix : Math.min(prefix, owedFrom);
     }
 
     /**
-     * Records that a durable snapshot covers the slots up to this one. That does not imply that all members hold them.
+     * Records that a durable snapshot covers the slots up to {@code upTo}. The snapshot does not imply that all members
+     * hold those slots.
      */
     void onSnapshot(long upTo) {
         if (upTo >= owedUpTo) {
@@ -143,18 +148,20 @@ final class Compaction {
         holds.raise(members.seatOf(self), upTo);
     }
 
-    /** On the leader, clears the prefix that all members hold. */
+    /** On the leader, marks the prefix that all members hold as cleared, which allows its slots to be evicted. */
     void clearAsLeader() {
         onCleared(durable(holds.min(members.needed())));
     }
 
-    /** Given a prefix that all members hold, clears the part that this node has applied. */
+    /**
+     * Given a prefix that all members hold, marks the part that this node has applied as cleared, and evicts that part.
+     */
     void onCleared(long upTo) {
         clearedUpTo = Math.max(clearedUpTo, Math.min(upTo, learner.executed()));
         drop();
     }
 
-    /** Evicts slots from memory, but never one that this node could not read back from its own disk. */
+    /** Evicts slots from memory. A slot is evicted only if this node can read it back from its own disk. */
     void drop() {
         long held = Math.min(holdsOf(self), learner.executed());
         while (log.base() < held && (log.base() < clearedUpTo || isOverBudget())) {
@@ -163,16 +170,18 @@ final class Compaction {
     }
 
     /**
-     * Returns whether memory is over its limit and some of it will be freed soon: applied slots once they are durable,
-     * or the slots after a lost range once other members have sent that range.
+     * Returns whether memory use is over its limit and some memory will be freed soon. Memory is freed in two ways.
+     * Applied slots are evicted once they are durable. Slots that follow a range lost from the disk are evicted once
+     * other members have sent that range.
      */
     private boolean isOverMemoryLimit() {
         return log.bytes() > parameters.memoryBytesMax() && learner.executed() != log.base();
     }
 
     /**
-     * Returns whether a vote for another slot must wait for memory. That is also the case if this node still has to
-     * fetch slots that the sender knows to be chosen, because no later slot can be evicted before they arrive.
+     * Returns whether this node must wait for free memory before it votes for another slot. The node waits if it is
+     * over its memory limit. A lower limit applies while the node still has to fetch slots that the sender knows to be
+     * chosen, because no later slot can be evicted until the missing slots arrive.
      */
     boolean isTooFullFor(Message.Accept accept) {
         long next = learner.chosenUpTo() + 1;
@@ -180,7 +189,10 @@ final class Compaction {
         return isOverMemoryLimit() || (lacks && log.bytes() > parameters.retainedBytesMax());
     }
 
-    /** Evicts all slots that can be evicted now, and makes the other applied slots evictable soon. */
+    /**
+     * Evicts all slots that can be evicted now, and starts making the other applied slots durable so that they can be
+     * evicted soon.
+     */
     void shed(Effects effects) {
         long done = learner.executed();
         reportToSelf(done, effects);

@@ -10,11 +10,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The members and quorums that decide a slot. Members are kept in ascending order, and a set of members is a {@code
+ * The members and quorums that decide a slot. Members are kept in ascending order of id. A set of members is a {@code
  * long} in which bit {@code i} represents {@code members[i]}.
  *
- * <p>Either all members have a zone or none has. With zones, a zone votes when more than half of its members do, and
- * quorum sizes count zones ({@code docs/internals/membership.md} §6).
+ * <p>Either all members have a zone or none has. With zones, quorum sizes count zones instead of members, and a zone
+ * counts as having voted when more than half of its members have voted ({@code docs/internals/membership.md} §6).
  */
 public final class Configuration {
 
@@ -22,13 +22,16 @@ public final class Configuration {
     public static final int MEMBERS_MAX = 64;
 
     private final int[] members;
-    private final long[] storages; // Indexed by member. An entry is 0 if the log does not record the storage id.
+    // The storage id of each member, which identifies its data directory. An entry is 0 if the log does not record the
+    // id.
+    private final long[] storages;
     private final String[] zones; // Indexed by member. All entries are empty if quorums count individual members.
     private final List<Long> sets; // Each element is the set of members of one zone.
     private final Quorums quorums;
 
     /**
-     * Creates a configuration in which every member votes, with the storage that it was bootstrapped with.
+     * Creates a configuration in which every member votes. No storage ids are recorded, so each member votes with the
+     * data directory that it had at bootstrap.
      *
      * @param quorums the quorum system, with one voter per member
      * @param members the node ids, positive and distinct, in any order
@@ -40,7 +43,8 @@ public final class Configuration {
     /**
      * Creates a configuration in which every member votes.
      *
-     * @param quorums the quorum system, with one voter per member, or per zone if the members have zones
+     * @param quorums the quorum system. Its number of voters must equal the number of members, or the number of zones
+     *     if the members have zones
      * @param voters the members, with positive and distinct node ids, in any order
      */
     public Configuration(Quorums quorums, List<Voter> voters) {
@@ -139,7 +143,8 @@ public final class Configuration {
     }
 
     /**
-     * Returns the members of each zone as a bit set, using the given bit for each member. Empty if there are no zones.
+     * Returns one bit set per zone, which contains the zone's members. The given function maps a member's node id to
+     * its bit. The list is empty if there are no zones.
      */
     List<Long> zones(IntToLongFunction bit) {
         TreeMap<String, Long> all = new TreeMap<>();

@@ -6,19 +6,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hard state of a replica, built from all appended records that have reached the disk. This part of {@link
- * ReplicaState} survives a crash, and the rest is lost.
+ * The persistent state of a replica. It is built from the journal records that have reached the disk. This part of
+ * {@link ReplicaState} survives a crash, and the rest is lost.
  *
  * @param promised the promised ballot; no lower ballot is accepted or promised
- * @param executed the last slot that the state machine has applied when a replica restarts from this state. It equals
- *     {@code base} unless the disk has lost chosen values or the snapshot that covered them, which other members must
- *     then send again
+ * @param executed the last slot that counts as applied when a replica restarts from this state. It normally equals
+ *     {@code base}. It is lower if the disk has lost chosen values, or has lost the snapshot that covered them. Other
+ *     members must then send the lost data again
  * @param base the end of the prefix that is chosen and no longer in memory
  * @param chosenUpTo the last {@link Record.ChosenUpTo}, at least {@code base}
- * @param entries the entries above {@code base} in ascending order, marked {@code chosen} if there is a {@link
- *     Record.Chosen} for them
- * @param unknown the ranges above {@code chosenUpTo} whose contents the disk has lost, in ascending order; they contain
- *     no entry
+ * @param entries the entries above {@code base}, in ascending order. An entry is marked {@code chosen} if the journal
+ *     has a {@link Record.Chosen} for its slot
+ * @param unknown the ranges of slots above {@code chosenUpTo} whose contents the disk has lost. The ranges are in
+ *     ascending order, and no slot in them has an entry
  * @param register the membership state as of {@code executed}, or null for the initial membership
  */
 public record Durable(
@@ -36,7 +36,7 @@ public record Durable(
     /**
      * Checks that the components are consistent.
      *
-     * @throws InvariantViolation if the journal that they come from contradicts itself
+     * @throws InvariantViolation if the components are inconsistent, which means that the journal contradicts itself
      */
     public Durable {
         entries = List.copyOf(entries);
@@ -94,7 +94,10 @@ public record Durable(
         this(promised, base, base, chosenUpTo, entries, List.of());
     }
 
-    /** {@return whether the state machine needs chosen values from other members to catch up with the local log} */
+    /**
+     * {@return whether the disk has lost chosen values, which must be fetched from other members before the state
+     * machine can apply the rest of the local log}
+     */
     public boolean isRebuilding() {
         return executed < base;
     }

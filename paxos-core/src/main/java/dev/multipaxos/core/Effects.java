@@ -1,8 +1,8 @@
 package dev.multipaxos.core;
 
 /**
- * The actions that a {@link Replica} requests. The methods are called in order during a step, and must not call back
- * into the replica.
+ * The actions that a {@link Replica} requests. The replica calls these methods in order while it processes an input. An
+ * implementation must not call back into the replica.
  */
 public interface Effects {
 
@@ -16,16 +16,16 @@ public interface Effects {
     void send(int to, Message message);
 
     /**
-     * Appends a record after all earlier records. The record does not have to be durable until a binding message waits
-     * for it.
+     * Appends a record after all earlier records. The record does not have to be made durable until a later {@link
+     * Message.Binding} is waiting to be sent.
      *
      * @param record the record
      */
     void append(Record record);
 
     /**
-     * Applies the next chosen slot. Slots arrive in order, without gaps. The driver later responds with {@link
-     * Input.Executed}.
+     * Applies the next chosen slot. Slots arrive in order, without gaps. The driver (the code that runs the replica and
+     * implements this interface) later responds with {@link Input.Executed}.
      *
      * @param slot the slot
      * @param value the chosen value
@@ -33,7 +33,7 @@ public interface Effects {
     void execute(long slot, Value value);
 
     /**
-     * Reports that a read may run as soon as the state machine has applied a slot.
+     * Reports that a read may run as soon as the state machine has applied the given slot.
      *
      * @param token identifies the read
      * @param slot the slot
@@ -49,8 +49,8 @@ public interface Effects {
     void readRefused(long token);
 
     /**
-     * Reads chosen values that are no longer in memory, for a peer. The driver responds with {@link Input.LogRead} or
-     * not at all, in which case the peer retries.
+     * Reads chosen values that a peer has requested and that are no longer in memory. The driver normally responds with
+     * {@link Input.LogRead}. If the driver does not respond, the peer repeats its request.
      *
      * @param to the peer
      * @param fromSlot the first requested slot

@@ -5,8 +5,8 @@ import dev.multipaxos.core.Message.PreVoteReply;
 
 /**
  * Decides <i>when</i> a node campaigns and when it steps down ({@code docs/internals/protocol.md} §5). Only liveness
- * depends on this class: arbitrary behavior here can stall the group but cannot make it disagree. Timers count down in
- * ticks, and T is the election timeout.
+ * depends on this class: a bug here can stall the group, but cannot make members choose different values. Timers count
+ * down in ticks, and T is the election timeout.
  */
 final class Election {
 
@@ -25,17 +25,22 @@ final class Election {
      * @param seenRound the highest round seen in any ballot
      * @param attempt the number of campaigns that this node has started since it last heard from a leader
      * @param preVoted the ballot of the current pre-vote, or {@link Ballot#ZERO} in other phases
-     * @param granted the seats that granted the pre-vote
+     * @param granted the set of nodes that granted the pre-vote, with one bit per seat (a node's local index, see
+     *     {@link Members})
      * @param heard the seats that the leader has heard from since its last heartbeat
-     * @param leaderTimeoutTicks the ticks until the leader counts as silent when responding to pre-votes
-     * @param countdown the ticks until this node next campaigns or, as leader, steps down for lack of a quorum
-     * @param fetching the ticks for which a candidate or leader still waits for missing chosen values
+     * @param leaderTimeoutTicks the ticks until this node considers the leader silent; until then, this node refuses
+     *     pre-votes
+     * @param countdown on a follower or candidate, the ticks until the next campaign; on a leader, the ticks until it
+     *     steps down unless a quorum responds
+     * @param fetching the ticks until a candidate or leader stops waiting for missing chosen values
      * @param heartbeat the ticks until a leader's next heartbeat or a candidate's next retransmission
-     * @param checkedAt the leader's chosen prefix when it last grew or when no value was missing
+     * @param checkedAt the end of the leader's chosen prefix at the last check that found either that the prefix had
+     *     grown or that no value was missing
      * @param mayLead whether this node may campaign
-     * @param recentElectionTicks the ticks until recent elections stop counting toward the growth of T
+     * @param recentElectionTicks the ticks until recent elections are forgotten; T grows when there are many recent
+     *     elections
      * @param ownRound the round of this node's last election
-     * @param released the ballot whose leader transferred leadership to this node, or {@link Ballot#ZERO} if this
+     * @param released the ballot of the leader that transferred leadership to this node, or {@link Ballot#ZERO} if this
      *     campaign is not a transfer
      */
     record State(
@@ -58,13 +63,13 @@ final class Election {
             implements ReplicaState.Part {}
 
     /**
-     * How long an election counts as recent, in multiples of T. This is long enough for a busy machine to cause another
-     * election.
+     * How long an election counts as recent, in multiples of T. If an overloaded machine keeps causing elections, the
+     * next election falls within this period.
      */
     private static final int REMEMBERED = 32;
     /**
-     * The number of recent elections that do not increase T. This many are normal after a leader fails, because two
-     * nodes may campaign at the same time.
+     * The number of recent elections that are tolerated before T starts to grow. This number of elections is normal
+     * after a leader fails, because two nodes may campaign at the same time.
      */
     private static final int USUAL = 2;
 
@@ -99,8 +104,8 @@ final class Election {
     }
 
     /**
-     * Returns the voters of the first slot that is not known to be chosen. A leader needs them to be elected and to
-     * stay leader.
+     * Returns the voters of the first slot that is not known to be chosen. A node needs a quorum of these voters to
+     * become the leader and to remain the leader.
      */
     private VoterSet voterSet() {
         return members.of(learner.chosenUpTo() + 1);
@@ -110,7 +115,7 @@ final class Election {
         return phase;
     }
 
-    /** Returns the known leader, or 0 if none was heard from recently. */
+    /** Returns the id of the leader, or 0 if this node has not heard from a leader recently. */
     int leader() {
         if (phase == Phase.LEADING) {
             return self;
@@ -119,8 +124,9 @@ final class Election {
     }
 
     /**
-     * Returns T, extended during repeated elections, because each election adds load and a new leader does not speed up
-     * a busy machine. The extension decays over time.
+     * Returns T, which is extended during repeated elections. If an overloaded machine is causing the elections, more
+     * elections do not help: each one adds load, and a new leader does not make the machine faster. The extension
+     * shrinks again over time.
      */
     private int electionTicks() {
         long usual = (long) USUAL * REMEMBERED * parameters.electionTicks();
@@ -133,7 +139,8 @@ final class Election {
     }
 
     /**
-     * Returns T plus a jitter below T. The jitter differs between nodes and attempts, but is determined by the state.
+     * Returns T plus a jitter that is less than T. The jitter differs between nodes and between attempts, but is
+     * computed deterministically from this node's state.
      */
     private int timeout() {
         int ticks = electionTicks();
@@ -147,8 +154,9 @@ final class Election {
     }
 
     /**
-     * Records a received ballot. A round higher than all earlier ones counts as another election, unless it is the
-     * first. A node that campaigns in the same round as this one is part of the same election.
+     * Records a received ballot. If its round is higher than all earlier rounds, it counts as another election, unless
+     * it is the first round that this node has seen. If another node campaigns in the same round as this node, the two
+     * campaigns count as one election.
      */
     void see(Ballot ballot) {
         if (ballot.round() > Math.max(seenRound, ownRound) && seenRound > 0 && ballot.node() != self) {
@@ -162,12 +170,15 @@ final class Election {
         seenRound = Math.max(seenRound, ballot.round());
     }
 
-    /** Returns whether a round later than the ballot's has been seen. */
+    /** Returns whether this node has seen a round that is higher than the round of the given ballot. */
     boolean hasSeenAfter(Ballot ballot) {
         return seenRound > ballot.round();
     }
 
-    /** Returns a ballot that this node has never used, higher than any that it has promised or seen. */
+    /**
+     * Returns a ballot that this node has never used. It is higher than every ballot that the node has promised or
+     * seen.
+     */
     Ballot nextBallot(Ballot promised) {
         return new Ballot(Math.max(promised.round(), seenRound) + 1, self);
     }
@@ -200,8 +211,8 @@ final class Election {
     }
 
     /**
-     * Starts a campaign after the leader gave up its ballot for this node, which counts as a pre-vote from every
-     * member.
+     * Starts a campaign after the leader has given up its ballot in favor of this node. The campaign proceeds as if
+     * every member had granted the pre-vote.
      */
     void takeOver(Ballot ballot, Ballot givenUp) {
         preVote(ballot);
@@ -229,8 +240,8 @@ final class Election {
     }
 
     /**
-     * Starts an election. Neither the first election (no earlier promise) nor a leadership transfer counts toward the
-     * growth of T.
+     * Starts an election. The election counts toward the growth of T, unless it is the first election (this node has
+     * made no earlier promise) or results from a leadership transfer.
      */
     void prepare(Ballot promised) {
         if (promised.round() > 0 && released.equals(Ballot.ZERO)) {
@@ -265,7 +276,8 @@ final class Election {
     }
 
     /**
-     * Grants the pre-vote if this node hears from no leader, would promise the ballot, and is not barred by a lease.
+     * Grants the pre-vote if this node hears from no leader, would promise the ballot, and has not granted a lease that
+     * forbids supporting the candidate.
      */
     PreVoteReply answer(PreVote message, Ballot promised, long chosenUpTo, boolean barred) {
         boolean grants =
@@ -291,8 +303,8 @@ final class Election {
     }
 
     /**
-     * Check-quorum: records a response from a follower, and restarts the timer if a quorum has responded since the last
-     * heartbeat.
+     * Records a response from a follower. If a quorum has responded since the last heartbeat, this method restarts the
+     * timer after which the leader steps down (the check-quorum rule).
      */
     void hear(int node) {
         heard |= members.bit(node);
@@ -352,8 +364,9 @@ final class Election {
     }
 
     /**
-     * Returns whether the leader must step down, because for T it has not heard from a quorum or has failed to fetch a
-     * missing chosen value. A new campaign then queries the members that are still alive.
+     * Returns whether the leader must step down. It must do so if it has not heard from a quorum for a period of T, or
+     * if it has tried for that long to fetch a missing chosen value without success. Phase 1 of the next campaign then
+     * queries the members that are still alive.
      */
     boolean isLost(boolean mustFetch, long chosenUpTo) {
         if (!mustFetch || chosenUpTo > checkedAt) {

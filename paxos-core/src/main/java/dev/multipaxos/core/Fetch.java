@@ -1,25 +1,26 @@
 package dev.multipaxos.core;
 
 /**
- * Tracks the fetch of one range of slots from other members: where it starts, which member was asked, and when to
- * retry.
+ * Tracks the fetch of one range of slots from other members: where the range starts, which member was asked, and when
+ * to retry.
  */
 final class Fetch {
 
     /**
      * The complete state as an immutable value.
      *
-     * @param asked the seat of the last request, or -1 before the first
+     * @param asked the seat (local index, see {@link Members}) of the member that was asked last, or -1 before the
+     *     first request
      * @param askedFrom the first slot of the last request, or 0 if no slot is missing
      * @param timeoutTicks the request timeout, in ticks
      * @param countdown the ticks until the next request
-     * @param requestCount the number of requests for that first slot
+     * @param requestCount the number of requests that were sent for the slot {@code askedFrom}
      */
     record State(int asked, long askedFrom, int timeoutTicks, int countdown, int requestCount) {}
 
     /**
-     * After this number of requests, a member that is known to have the slot has been asked, and possibly a second
-     * member.
+     * The number of requests after which the fetch counts as unanswered. By then, this node has asked one member that
+     * is known to have the slot, and possibly a second member.
      */
     private static final int UNANSWERED_REQUESTS_MAX = 2;
 
@@ -46,7 +47,7 @@ final class Fetch {
         return askedFrom;
     }
 
-    /** Returns whether the last request was served and no other has been sent since. */
+    /** Returns whether the last request was served and no other request has been sent since. */
     boolean isAnswered(long prefix) {
         return asked >= 0 && askedFrom != 0 && askedFrom <= prefix;
     }
@@ -64,7 +65,9 @@ final class Fetch {
         countdown = timeoutTicks;
     }
 
-    /** Advances by one tick, given the first missing slot, and returns whether it is time to request that slot. */
+    /**
+     * Advances the timer by one tick, and returns whether it is time to request {@code next}, the first missing slot.
+     */
     boolean isDue(long next) {
         if (askedFrom != next) { // The fetch made progress, or this node has just started to lag.
             askedFrom = next;
@@ -78,7 +81,7 @@ final class Fetch {
         return false;
     }
 
-    /** Records a request to a member for the range that starts at this slot. */
+    /** Records that a member was asked for the range that starts at slot {@code next}. */
     void ask(int seat, long next) {
         asked = seat;
         requestCount = Math.min(askedFrom == next ? requestCount + 1 : 1, UNANSWERED_REQUESTS_MAX);
@@ -86,7 +89,7 @@ final class Fetch {
         countdown = timeoutTicks;
     }
 
-    /** Records that another part of the response, which starts at this slot, is in flight. */
+    /** Records that another part of the response is in flight. That part starts at slot {@code next}. */
     void expectNextPart(long next) {
         askedFrom = next;
         requestCount = 1;
@@ -94,8 +97,8 @@ final class Fetch {
     }
 
     /**
-     * Doubles the timeout after a duplicate response, which shows that the request was retried before a round trip had
-     * passed.
+     * Doubles the timeout after a duplicate response. A duplicate shows that the timeout was shorter than a round trip,
+     * so the request was retried too early.
      */
     void onRepeated() {
         timeoutTicks = Math.min(2 * timeoutTicks, timeoutTicksMax);

@@ -10,7 +10,7 @@ public sealed interface Input {
      * A message has arrived, possibly from the replica itself.
      *
      * @param from the sender
-     * @param storage the sender's storage id, or 0 if storage ids are not checked
+     * @param storage the sender's storage id, which identifies its data directory, or 0 if storage ids are not checked
      * @param message the message
      */
     record Received(int from, long storage, Message message) implements Input {
@@ -26,8 +26,8 @@ public sealed interface Input {
     }
 
     /**
-     * A node that may not appear in the log yet has become reachable. The leader keeps it informed of the log's
-     * progress.
+     * A node has become reachable. The node does not have to be a member yet. The leader keeps the node informed of the
+     * log's progress.
      *
      * @param node the node
      * @param storage the node's storage id
@@ -35,11 +35,12 @@ public sealed interface Input {
     record Met(int node, long storage) implements Input {}
 
     /**
-     * Asks the leader to change the membership as soon as the new members are ready. The leader discards the request
-     * when it steps down.
+     * Asks the leader to change the membership as soon as the new members are ready. If the leader steps down, the
+     * request is discarded.
      *
      * @param wanted the change, or null to withdraw the request; a change that is already in the log still takes effect
-     * @param unable the nodes that currently cannot store values even though they may respond, in ascending order
+     * @param unable the ids, in ascending order, of the nodes that currently cannot store values, even though they
+     *     might still respond to messages
      */
     record Change(Value.@Nullable Reconfigure wanted, List<Integer> unable) implements Input {
         /** Makes an immutable copy of the list. */
@@ -47,7 +48,7 @@ public sealed interface Input {
             unable = List.copyOf(unable);
         }
 
-        /** Creates a request in which all nodes can store values. */
+        /** Creates a request for the case that all nodes can store values. */
         public Change(Value.@Nullable Reconfigure wanted) {
             this(wanted, List.of());
         }
@@ -79,9 +80,10 @@ public sealed interface Input {
     record Read(long token) implements Input {}
 
     /**
-     * Like {@link Read}, but works on any node and without the leader. The read is refused if it takes too long.
+     * Requests a read like {@link Read}, but works on any node and does not involve the leader. The read is refused if
+     * it takes too long.
      *
-     * @param token the caller's identifier for the read, which must be higher than all earlier ones, including those
+     * @param token the caller's identifier for the read. It must be higher than all earlier tokens, including tokens
      *     from before a restart
      */
     record QuorumRead(long token) implements Input {}
@@ -125,21 +127,22 @@ public sealed interface Input {
     record Snapshotted(long upTo) implements Input {}
 
     /**
-     * Sets whether this node may campaign and lead. This is allowed by default and after a restart. A node that may not
-     * lead, for example because its disk is nearly full, steps down immediately but continues to vote, promise and
-     * respond.
+     * Sets whether this node may campaign and lead. By default, and after every restart, the node is allowed to lead.
+     * If the permission is withdrawn, for example because the disk is nearly full, the node steps down immediately. It
+     * continues to vote, promise and respond.
      *
      * @param may whether the node may lead
      */
     record MayLead(boolean may) implements Input {}
 
     /**
-     * Asks the leader to transfer leadership without a leaderless interval. The leader accepts no new values until the
-     * transfer completes or times out after the election timeout ({@link Replica#isHandingOver}). Other nodes ignore
-     * this input.
+     * Asks the leader to transfer leadership directly, so that the group does not have to wait for an election timeout
+     * without a leader. The leader accepts no new values until the transfer completes or one election timeout has
+     * passed ({@link Replica#isHandingOver}). Other nodes ignore this input.
      *
      * @param to the target, or 0 for the most up-to-date member
-     * @param except the members that cannot take over, for reasons unknown to the core
+     * @param except the members that the caller excludes as successors, for reasons that the replica cannot detect
+     *     itself
      */
     record HandOver(int to, List<Integer> except) implements Input {
         /** Makes an immutable copy of the list. */
@@ -158,40 +161,42 @@ public sealed interface Input {
     }
 
     /**
-     * The current time. This input precedes the other inputs of a turn, all of which had occurred by this time. Only
-     * leases use the time.
+     * The current time. This is the first input of each turn (one iteration of the event loop). All other inputs of the
+     * turn had already arrived by this time. Only leases use the time.
      *
      * @param nanos the nanoseconds since this node started, on its own monotonic clock
      */
     record Now(long nanos) implements Input {}
 
     /**
-     * This node may have granted leases before it restarted, so it must not promise any ballot for the given time from
-     * now.
+     * This node may have granted leases before it restarted, so it must not promise any ballot until the given duration
+     * has passed.
      *
      * @param nanos the duration of those leases
      */
     record AwaitLeases(long nanos) implements Input {}
 
     /**
-     * Allows this node to grant leases, because its disk now records that it may have done so.
+     * Allows this node to grant leases. The node's disk now records that leases may be outstanding, so the node will
+     * wait for them to expire after a restart.
      *
      * @param nanosMax the maximum duration of a lease
      */
     record MayGrantLeases(long nanosMax) implements Input {}
 
     /**
-     * The driver has detected, by means other than ticks, that the leader is gone. The replica grants pre-votes from
-     * now on. A node that is not a follower ignores this input.
+     * The driver (the code that runs the replica) has detected that the leader is gone, without waiting for the
+     * election timeout. The replica grants pre-votes from now on. A node that is not a follower ignores this input.
      *
-     * @param campaigns whether the replica requests pre-votes immediately, instead of giving other members time to do
-     *     so
+     * @param campaigns whether the replica requests pre-votes immediately, instead of letting other members campaign
+     *     first
      */
     record LeaderLost(boolean campaigns) implements Input {}
 
     /**
-     * Evicts applied slots from memory, even if other members lack them. A slot is only evicted once the disk records
-     * it as chosen, so the driver repeats this input while {@link Replica#isExecutedInMemory} is true.
+     * Asks the replica to evict applied slots from memory, even if other members still lack those slots. A slot is only
+     * evicted once the disk records it as chosen, so the driver repeats this input while {@link
+     * Replica#isExecutedInMemory} is true.
      */
     record Shed() implements Input {}
 }

@@ -3,7 +3,7 @@ package dev.multipaxos.core;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The cheap checks that always run ({@code docs/internals/protocol.md} §2). */
+/** The invariant checks that are cheap enough to be always enabled ({@code docs/internals/protocol.md} §2). */
 final class Invariants {
 
     private Invariants() {}
@@ -14,7 +14,10 @@ final class Invariants {
         }
     }
 
-    /** Agreement: a slot that is chosen with one value is never chosen, or proposed by a later leader, with another. */
+    /**
+     * Checks agreement: once a value is chosen in a slot, no other value is chosen in that slot, and no later leader
+     * proposes another value there.
+     */
     static void agreement(long slot, @Nullable Value chosen, Ballot at, Value other, Ballot otherAt) {
         check(
                 other.equals(chosen),
@@ -22,7 +25,7 @@ final class Invariants {
                         + " was received at " + otherAt);
     }
 
-    /** Checks that a ballot proposes only one value per slot. */
+    /** Checks that the leader of a ballot proposes only one value per slot. */
     static void oneValuePerBallot(long slot, Ballot ballot, @Nullable Value held, Value other) {
         check(
                 other.equals(held),

@@ -4,9 +4,9 @@ import java.util.List;
 
 /**
  * Transfers leadership to another member without waiting for an election timeout ({@code docs/internals/protocol.md}
- * §9). The leader stops proposing and stops serving reads from its lease. Once all pending slots are chosen, it
- * instructs the most up-to-date member to campaign. If that takes too long, this node resumes leading. An instance is
- * owned by its {@link Replica}.
+ * §9). The leader stops proposing and stops serving reads from its lease. Once all pending slots are chosen, the leader
+ * instructs the most up-to-date member to campaign. If the transfer takes too long, the leader abandons it and resumes
+ * normal operation. An instance is owned by its {@link Replica}.
  */
 final class LeadershipTransfer {
 
@@ -74,7 +74,9 @@ final class LeadershipTransfer {
         proposer.open();
     }
 
-    /** Advances by one tick. Returns whether the transfer has just timed out, so that this node resumes leading. */
+    /**
+     * Advances by one tick. Returns true if the transfer has just timed out, in which case this node resumes leading.
+     */
     boolean onTick() {
         if (!isInProgress() || --remainingTicks > 0) {
             return false;
@@ -83,7 +85,10 @@ final class LeadershipTransfer {
         return true;
     }
 
-    /** Returns the seats of the eligible successors, which must be voters for the next slot. */
+    /**
+     * Returns the eligible successors as a set of seats (local node indexes, see {@link Members}). A successor must be
+     * a voter for the next slot.
+     */
     private long eligibleSuccessors() {
         long eligibleSuccessors = members.of(learner.chosenUpTo() + 1).seats() & ~members.bit(self);
         for (int node : except) {
@@ -93,10 +98,10 @@ final class LeadershipTransfer {
     }
 
     /**
-     * Selects the successor: the most up-to-date eligible member that has responded since the last heartbeat and lags
-     * by fewer than α slots.
+     * Selects the most up-to-date eligible member as the successor. The member must have responded since the last
+     * heartbeat, and must lag by fewer than α ({@link Parameters#alpha}) slots.
      *
-     * @return the successor's id, or 0 if it is too early
+     * @return the successor's id, or 0 if no successor can be selected yet
      */
     int selectSuccessor() {
         if (!isInProgress() || !proposer.isRecovered() || proposer.slotIn() > learner.chosenUpTo() + 1) {

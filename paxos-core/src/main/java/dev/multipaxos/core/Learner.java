@@ -10,8 +10,11 @@ final class Learner {
     private final Members members;
 
     private long chosenUpTo; // All slots up to this one are chosen. The next slot is not known to be chosen.
-    private long recordedUpTo; // The last ChosenUpTo that was appended, which is at most chosenUpTo.
-    private long handedOut; // This equals chosenUpTo, except while lost slots below the base are being fetched.
+    // The slot in the last ChosenUpTo record that was appended to the journal. It is at most chosenUpTo.
+    private long recordedUpTo;
+    // The last slot passed to the state machine. It equals chosenUpTo, except while slots that the disk has lost are
+    // being fetched.
+    private long handedOut;
     private long executed; // The last applied slot, which is at most handedOut.
 
     Learner(ReplicatedLog log, Members members, Durable restored) {
@@ -47,8 +50,9 @@ final class Learner {
     }
 
     /**
-     * Returns whether the state machine lags the log because the disk has lost chosen values or the snapshot that
-     * covered them. These values are fetched from other members, and are not on this disk until a snapshot covers them.
+     * Returns whether the state machine is being rebuilt. A rebuild is needed when the disk has lost chosen values, or
+     * has lost the snapshot that covered them. The values are fetched from other members and applied, but are not
+     * written to the journal. They therefore remain missing from this disk until a new snapshot covers them.
      */
     boolean isRebuilding() {
         return executed < log.base();
@@ -62,21 +66,24 @@ final class Learner {
         executed = Math.max(executed, slot);
     }
 
-    /** Records that the state machine was restored from a durable snapshot that covers the slots up to this one. */
+    /**
+     * Records that the state machine was restored from a durable snapshot that covers all slots up to the given slot.
+     */
     void install(long slot, Effects effects) {
         chosenUpTo = Math.max(chosenUpTo, slot);
         handedOut = Math.max(handedOut, slot);
         executed = Math.max(executed, slot);
         if (recordedUpTo < slot) {
             recordedUpTo = slot;
-            // Otherwise a replay without that snapshot would find a hole in the log.
+            // Without this record, a restart that lacks the snapshot would find an unexplained gap in the log.
             effects.append(new Record.Installed(slot));
         }
     }
 
     /**
-     * Handles the watermark of the leader of {@code ballot}: the slots up to {@code upTo} are chosen. It only applies
-     * to values accepted at exactly that ballot. A slot with an entry of any other ballot, older or newer, is fetched.
+     * Handles the watermark (commit index) from the leader of {@code ballot}, which states that the slots up to {@code
+     * upTo} are chosen. This node marks a slot as chosen only if it accepted the slot's value at exactly that ballot.
+     * If the local entry has any other ballot, older or newer, the chosen value is fetched from another member.
      */
     void onWatermark(Ballot ballot, long upTo) {
         long last = Math.min(upTo, log.top());
@@ -87,10 +94,13 @@ final class Learner {
         }
     }
 
-    /** Learns a slot's chosen value from another node. A leader must already have compared it with its own proposal. */
+    /**
+     * Learns a slot's chosen value from another node. If this node is the leader, the caller must already have compared
+     * the value with this node's own proposal.
+     */
     void learn(long slot, Value value, Effects effects) {
         if (!log.inMemory(slot)) {
-            // A known slot is ignored. A slot that is too far ahead is fetched again later.
+            // A slot whose value this node already has is ignored. A slot that is too far ahead is fetched again later.
             rebuild(slot, value, effects);
             return;
         }
@@ -104,7 +114,10 @@ final class Learner {
         }
     }
 
-    /** Passes a chosen value that this node had lost directly to the state machine, if it is the next slot. */
+    /**
+     * Handles a chosen value that this node's disk had lost. If the value belongs to the next slot to be applied, it is
+     * passed directly to the state machine.
+     */
     private void rebuild(long slot, Value value, Effects effects) {
         if (slot == handedOut + 1 && slot <= log.base()) {
             handOut(value, effects);
@@ -113,11 +126,14 @@ final class Learner {
 
     private void handOut(Value value, Effects effects) {
         handedOut++;
-        members.read(handedOut, value); // This comes first, because the value may change the membership.
+        members.read(handedOut, value); // Do this before executing, because the value may change the membership.
         effects.execute(handedOut, value);
     }
 
-    /** Extends the chosen prefix as far as possible, and applies each slot once all earlier slots are applied. */
+    /**
+     * Extends the chosen prefix (the gapless run of chosen slots) as far as possible, and applies each slot once all
+     * earlier slots are applied.
+     */
     void advance(Effects effects) {
         while (chosenUpTo < log.top() && log.isChosen(chosenUpTo + 1)) {
             chosenUpTo++;
@@ -127,7 +143,10 @@ final class Learner {
         }
     }
 
-    /** Appends a record of the chosen prefix, after every entry that it covers. */
+    /**
+     * Appends a journal record that states where the chosen prefix ends. In the journal, the record follows all entries
+     * of that prefix.
+     */
     void recordChosenUpTo(Effects effects) {
         if (recordedUpTo < chosenUpTo) {
             recordedUpTo = chosenUpTo;

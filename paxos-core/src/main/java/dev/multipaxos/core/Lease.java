@@ -5,11 +5,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements leader leases ({@code docs/internals/protocol.md} §9; Gray and Cheriton, 1989). A member that grants a
- * lease makes no promise to any other node until the lease ends, measured on its own clock from when it received the
- * request. The leader relies on the lease for slightly less time, measured on its own clock from the earlier moment
- * when it sent the request. While the leader holds leases from a set of members that intersects every phase-1 quorum,
- * no other node can be elected. Every acknowledged command was therefore chosen either before this node became leader
- * or by this node.
+ * lease makes no promise to any other node until the lease ends. The member measures the lease on its own clock,
+ * starting when it received the request. The leader relies on the lease for slightly less time. It measures that time
+ * on its own clock, starting at the earlier moment when it sent the request. As long as every phase-1 quorum includes a
+ * member that has granted the leader a lease, no other node can be elected. Every acknowledged command was therefore
+ * chosen either under this leader or before this leader was elected.
  *
  * <p>The leader needs no grant from itself, because it steps down whenever it makes a promise to another node.
  */
@@ -22,10 +22,12 @@ final class Lease {
      *
      * @param now the time of the current turn
      * @param grantMax the maximum duration of a lease that this node may grant
-     * @param grantedTo the ballot to which it granted the last lease, or {@link Ballot#ZERO} if there is none
+     * @param grantedTo the ballot of the leader to which this node last granted a lease, or {@link Ballot#ZERO} if
+     *     there is none
      * @param grantedUntil the end of that lease
      * @param awaitedUntil the end of any leases that this node may have granted before it restarted
-     * @param askedAt for each seat, the time at which this leader requested the lease that the seat last granted
+     * @param askedAt for each seat (a member's local index, see {@link Members}), the time at which this leader sent
+     *     the last lease request that the member granted
      */
     record State(long now, long grantMax, Ballot grantedTo, long grantedUntil, long awaitedUntil, List<Long> askedAt)
             implements ReplicaState.Part {}
@@ -40,8 +42,8 @@ final class Lease {
     private Ballot grantedTo = Ballot.ZERO;
     private long grantedUntil;
     private long awaitedUntil;
-    private long heldUntil = NEVER; // This is derived from askedAt and the electorate.
-    private @Nullable VoterSet cachedElectorate; // The electorate for which heldUntil was computed.
+    private long heldUntil = NEVER; // This is derived from askedAt and the current set of voters.
+    private @Nullable VoterSet cachedElectorate; // The set of voters for which heldUntil was computed.
 
     Lease(int self, Parameters parameters, Members members, Learner learner) {
         this.self = self;
@@ -52,7 +54,10 @@ final class Lease {
         drop();
     }
 
-    /** Sets the time of this turn. All of its inputs had arrived by then, and no response is sent earlier. */
+    /**
+     * Sets the time of the current turn (one iteration of the event loop). All inputs of the turn had arrived by that
+     * time, and no response to them is sent before that time.
+     */
     void onNow(long nanos) {
         now = Math.max(now, nanos);
     }
@@ -77,22 +82,22 @@ final class Lease {
     }
 
     /**
-     * Grants a lease to a leader whose ballot is not below the promise, unless another node holds one or the duration
-     * is too long.
+     * Grants a lease to a leader, unless another node still holds a lease from this node or the requested duration is
+     * too long. The leader's ballot must not be below this node's promised ballot.
      */
     boolean grant(Ballot leader, long nanos) {
         if (nanos > grantMax || isGrantedToAnother(leader.node())) {
             return false;
         }
-        // An old request may arrive late.
+        // Keep the higher ballot, because an old request from the same leader may arrive late.
         grantedTo = leader.node() == grantedTo.node() ? grantedTo.max(leader) : leader;
         grantedUntil = Math.max(grantedUntil, now + nanos);
         return true;
     }
 
     /**
-     * Ends the lease of a ballot that its leader has given up. A lease granted to the same node at another ballot
-     * remains.
+     * Ends the lease that was granted at the given ballot, because the leader has given up that ballot. A lease granted
+     * to the same node at another ballot remains.
      */
     void release(Ballot given) {
         if (given.equals(grantedTo)) {
@@ -122,16 +127,18 @@ final class Lease {
     }
 
     /**
-     * Returns the time at which the lease ends. Members are removed from the set of other voters, newest grant first,
-     * until the remaining members are not a phase-1 quorum. The oldest grant among the removed members determines the
-     * result.
+     * Returns the time at which the lease ends. The computation starts with the set of all other voters. It repeatedly
+     * removes the member with the newest grant, until the remaining members no longer form a phase-1 quorum. No
+     * election can succeed without one of the removed members, so the lease lasts until the oldest of their grants
+     * expires.
      */
     private long count(VoterSet voterSet) {
         if (wanted() == 0) {
             return NEVER;
         }
         long others = voterSet.seats() & ~members.bit(self);
-        long oldest = askedAt.of(latestOf(others)); // If a quorum needs all members, it also needs this node.
+        // The loop is skipped if the other voters cannot form a quorum without this node.
+        long oldest = askedAt.of(latestOf(others));
         while (voterSet.isPhase1Quorum(others)) {
             int latest = latestOf(others);
             oldest = askedAt.of(latest);
@@ -152,8 +159,8 @@ final class Lease {
     }
 
     /**
-     * Returns the time at which this leader can no longer rely on the lease, which is in the past if it never could.
-     * The result is computed for the current electorate, which may have just changed.
+     * Returns the time until which this leader can rely on the lease. If the leader has never had a lease, the time is
+     * in the past. The result is computed for the current set of voters, because that set may have just changed.
      */
     long heldUntil() {
         VoterSet voterSet = members.of(learner.chosenUpTo() + 1);

@@ -7,22 +7,25 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the voters of each slot, as far as the log has been read, and assigns each node a local index called its seat
- * ({@code docs/internals/membership.md} §2). A set of nodes is a {@code long} with one bit per seat. The initial
- * members get their seats in ascending order of id. A seat belongs to one node with one storage. Before a seat is
- * reassigned, all reports from its previous occupant are discarded.
+ * Tracks the voters of each slot, based on the membership changes that have been read from the log so far. This class
+ * also assigns each node a local index, called the node's seat ({@code docs/internals/membership.md} §2). A set of
+ * nodes is a {@code long} with one bit per seat. The initial members get their seats in ascending order of id. A seat
+ * belongs to one combination of a node id and a storage id, which identifies the node's data directory. Before a seat
+ * is reassigned, all reports from its previous occupant are discarded.
  */
 final class Members {
 
     /**
      * The complete state as an immutable value.
      *
-     * @param register the membership state, as far as the log has been read
+     * @param register the membership state after the last slot that was read from the log
      * @param readUpTo the last slot that was read
      * @param nodes the node in each seat
-     * @param storages for each seat, the storage id of the last admitted message, or 0 if there was none
-     * @param retentionTicks for each seat of a non-member, the ticks for which it is retained without a message
-     * @param earlier earlier membership states that slots in memory may still need
+     * @param storages for each seat, the sender's storage id in the last message that {@link Members#admits} accepted,
+     *     or 0 if there was no such message
+     * @param retentionTicks for each non-member, the ticks until its seat expires unless another message arrives from
+     *     that node
+     * @param earlier earlier membership states, which may still be needed for slots that are in memory
      */
     record State(
             Register register,
@@ -33,7 +36,7 @@ final class Members {
             List<Read> earlier)
             implements ReplicaState.Part {}
 
-    /** The membership state before a slot that changed it. */
+    /** A slot that changed the membership, and the membership state before that change. */
     record Read(long slot, Register register) {}
 
     private static final VoterSet NO_VOTERS = new VoterSet(0, new Quorums(1, 1, 1));
@@ -49,9 +52,9 @@ final class Members {
 
     private Register register;
     private long readUpTo;
-    // The membership states that slots in memory still need, oldest first.
+    // Earlier membership states, oldest first. They are still needed for slots that are in memory.
     private final List<Read> earlier = new ArrayList<>();
-    private VoterSet former = NO_VOTERS; // These three fields are derived from the register.
+    private VoterSet former = NO_VOTERS; // These three fields are derived from the membership state in register.
     private VoterSet present = NO_VOTERS;
     private long presentFrom;
 
@@ -85,7 +88,8 @@ final class Members {
         for (int seat = 0; seat < nodes.length; seat++) {
             long named = newRegister.storage(nodes[seat]);
             if (named != 0 && storages[seat] != 0 && storages[seat] != named) {
-                resetSeat(seat); // The earlier messages came from a different storage.
+                // The node's earlier messages came from a different data directory than the log records.
+                resetSeat(seat);
             }
         }
     }
@@ -110,7 +114,7 @@ final class Members {
         return -1;
     }
 
-    /** Returns the set that contains only this node, or the empty set if the node has no seat. */
+    /** Returns the set that contains only the given node, or the empty set if the node has no seat. */
     long bit(int node) {
         int seat = seatOf(node);
         return seat < 0 ? 0 : 1L << seat;
@@ -125,7 +129,7 @@ final class Members {
         return nodes.length;
     }
 
-    /** Returns the seat of a node that must have one, assigning it if necessary. */
+    /** Returns the seat of a node, and assigns a seat if necessary. Throws an exception if no seat is available. */
     private int seatOfMember(int node) {
         int seat = seat(node, nonMemberTicks);
         if (seat < 0) {
@@ -136,8 +140,9 @@ final class Members {
     }
 
     /**
-     * Returns the seat of a node, assigning one if necessary. If all seats are taken, this reuses the seat of a
-     * non-member that expires within the given number of ticks. Returns a negative number if there is no such seat.
+     * Returns the seat of a node, assigning one if necessary. If all seats are taken, this method reuses a non-member's
+     * seat, provided that the seat expires within the given number of ticks. Returns a negative number if there is no
+     * such seat.
      */
     private int seat(int node, int ticks) {
         int seat = seatOf(node);
@@ -164,8 +169,9 @@ final class Members {
     }
 
     /**
-     * Returns whether to process a node's message. The message is rejected if the log records a different storage for
-     * the node. If the log records no storage, only messages from the storage that sent most recently count.
+     * Returns whether to process a node's message. The message is rejected if the log records a different storage id
+     * for the node. If the log records no storage id, the message is accepted. If the node's storage id has changed in
+     * that case, the reports that it sent with the previous id are discarded.
      */
     boolean admits(int node, long storage) {
         int seat = seat(node, 0);
@@ -189,8 +195,8 @@ final class Members {
     }
 
     /**
-     * Records that a node is reachable. Members are ignored here, because only their own messages identify their
-     * storage.
+     * Records that a node is reachable. Members are ignored here, because a member's storage id is taken only from the
+     * member's own messages.
      */
     void meet(int node, long storage) {
         if (!register.isMember(node)) {
@@ -198,7 +204,7 @@ final class Members {
         }
     }
 
-    /** Returns the storage id from which the node's messages are accepted, or 0 if none has been received. */
+    /** Returns the storage id that the node's accepted messages carry, or 0 if no message has been received. */
     long storage(int node) {
         int seat = seatOf(node);
         return node == self ? ownStorage : seat < 0 ? 0 : storages[seat];
@@ -218,7 +224,8 @@ final class Members {
     }
 
     /**
-     * Returns the seats to which a leader reports the log's progress, so that those nodes know which slots to fetch.
+     * Returns the seats of the nodes that a leader informs of the log's progress. From these reports, the nodes know
+     * which slots to fetch.
      */
     long audience() {
         return needed() | recentNonMembers();
@@ -242,7 +249,7 @@ final class Members {
         }
     }
 
-    /** Adopts the membership state of a snapshot that covers the slots up to this one. */
+    /** Adopts the membership state of a snapshot that covers all slots up to the given slot. */
     void install(long slot, @Nullable Register newRegister) {
         if (slot > readUpTo) {
             readUpTo = slot;
@@ -254,8 +261,8 @@ final class Members {
     }
 
     /**
-     * Returns the membership state as of a slot, which must not be after the last slot read or before the slots in
-     * memory.
+     * Returns the membership state as of a slot. The slot must not be later than the last slot that was read, or
+     * earlier than the slots in memory.
      */
     Register register(long upTo) {
         for (Read before : earlier) {
@@ -266,31 +273,35 @@ final class Members {
         return register;
     }
 
-    /** Called when the slots up to this one have been evicted from memory. */
+    /** Called when all slots up to the given slot have been evicted from memory. */
     void dropUpTo(long slot) {
         while (!earlier.isEmpty() && earlier.get(0).slot() <= slot) {
             earlier.remove(0);
         }
     }
 
-    /** Returns the voters of a slot that is at most α after the last slot read. */
+    /**
+     * Returns the voters of a slot. The slot must be at most α ({@link Parameters#alpha}) slots after the last slot
+     * that was read.
+     */
     VoterSet of(long slot) {
         return slot < presentFrom ? former : present;
     }
 
     /**
-     * Returns the current voters and, until a change is complete, the former ones. Data that they may need is retained.
+     * Returns the current voters. Until a membership change is complete, the result also includes the former voters.
+     * This node retains any data that these voters may still need.
      */
     long needed() {
         return former.seats() | present.seats();
     }
 
-    /** Returns the newest electorate, which may not be in effect yet. */
+    /** Returns the newest set of voters, which might not have taken effect yet. */
     VoterSet latest() {
         return present;
     }
 
-    /** Returns whether this node, with its current storage, is a voter for the slot. */
+    /** Returns whether this node, with its current data directory, is a voter for the slot. */
     boolean decides(long slot) {
         long named = register.storage(self);
         return (of(slot).seats() & bit(self)) != 0 && (named == 0 || ownStorage == 0 || named == ownStorage);

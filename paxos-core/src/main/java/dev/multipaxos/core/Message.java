@@ -3,8 +3,9 @@ package dev.multipaxos.core;
 import java.util.List;
 
 /**
- * A protocol message between the members of one group. Losing, duplicating, delaying or reordering a message can only
- * delay progress. A message is a function of its sender's state: equal states send equal messages.
+ * A protocol message between the members of one group. Losing, duplicating, delaying or reordering a message can delay
+ * progress, but cannot violate safety. A message depends only on its sender's state, so senders in equal states send
+ * equal messages.
  */
 public sealed interface Message {
 
@@ -18,8 +19,9 @@ public sealed interface Message {
     void deliverTo(Handler handler, int from, Effects effects);
 
     /**
-     * A message whose content the sender must still know after a crash. The driver holds it until every record appended
-     * before it is durable. Its content is fixed when it is created.
+     * A message that the sender must still remember after a crash. The driver (the code that runs the replica) delays
+     * the message until all previously appended journal records are durable. The content of the message is fixed at
+     * creation, and does not change during that delay.
      */
     sealed interface Binding extends Message permits Prepare, Promise, Accepted, Holds {}
 
@@ -50,7 +52,9 @@ public sealed interface Message {
 
         void onCatchUpReply(int from, CatchUpReply message, Effects effects);
 
-        /** Handles a message type that was added later. A handler that does not support it ignores it. */
+        /**
+         * Handles a message type that was added after the original types. By default, a handler ignores the message.
+         */
         default void onTakeOver(int from, TakeOver message, Effects effects) {}
 
         /** Ignores the message by default, like {@link #onTakeOver}. */
@@ -61,7 +65,8 @@ public sealed interface Message {
     }
 
     /**
-     * Asks whether the receiver would promise a ballot. It does not change the receiver's state.
+     * Asks whether the receiver would promise a ballot. The request does not change the receiver's state. Here and in
+     * other messages, a node's <i>chosen prefix</i> is the last slot up to which the node knows all slots to be chosen.
      *
      * @param ballot the ballot that the sender would use
      * @param chosenUpTo the sender's chosen prefix
@@ -92,11 +97,13 @@ public sealed interface Message {
      * Phase 1a. A retransmission carries the same {@code fromSlot}.
      *
      * @param ballot the sender's ballot
-     * @param fromSlot the first requested slot, which follows the sender's chosen prefix at the start of phase 1
-     * @param resumeAt the first slot for which the receiver's response is still missing; {@code fromSlot} if none of it
-     *     has arrived
-     * @param releases the ballot that its leader gave up in favor of the sender, or {@link Ballot#ZERO} if there is
-     *     none. A lease granted to exactly that ballot ends
+     * @param fromSlot the first requested slot. It is the first slot that the sender did not know to be chosen when
+     *     phase 1 started
+     * @param resumeAt the first slot for which the receiver's response is still missing; equal to {@code fromSlot} if
+     *     no part of the response has arrived
+     * @param releases the ballot that the previous leader gave up when it transferred leadership to the sender, or
+     *     {@link Ballot#ZERO} if there was no transfer. If the receiver granted a lease at exactly that ballot, the
+     *     lease ends
      */
     record Prepare(Ballot ballot, long fromSlot, long resumeAt, Ballot releases) implements Binding {
         /**
@@ -132,19 +139,20 @@ public sealed interface Message {
     }
 
     /**
-     * Phase 1b, or one chunk of it. A slot that the chunk covers but does not list is empty at the sender. No chunk
-     * covers an {@code unknown} slot, so such a slot is never reported as empty.
+     * The response to a {@link Prepare} (phase 1b), or one chunk of that response. Each chunk covers a range of slots.
+     * If the chunk has no entry for a slot in that range, the sender has no value for the slot. Slots whose contents
+     * the sender has lost ({@code unknown}) lie outside the range of every chunk, so they are never reported as empty.
      *
      * @param ballot the promised ballot
      * @param fromSlot the first requested slot
      * @param coveredFrom the first slot that this chunk covers
      * @param coveredTo the last slot that this chunk covers; {@link Long#MAX_VALUE} in the last chunk
      * @param entries the sender's entries in that range, in ascending order
-     * @param chosenUpTo the sender's chosen prefix, whose slots are not listed
+     * @param chosenUpTo the sender's chosen prefix; {@code entries} omits the slots in this prefix
      * @param clearedUpTo the prefix that every member holds and has applied
-     * @param unknown the slots whose contents the sender has lost, including at least those between the previous chunk
-     *     and this one; at most {@link #UNKNOWN_MAX} disjoint ranges in ascending order
-     * @param more whether the response has reached its size limit, so that the candidate must request the rest
+     * @param unknown the slots whose contents the sender has lost, as at most {@link #UNKNOWN_MAX} disjoint ranges in
+     *     ascending order. The ranges include at least the lost slots between the previous chunk and this chunk
+     * @param more whether the response has reached its size limit, in which case the candidate must request the rest
      */
     record Promise(
             Ballot ballot,
@@ -223,14 +231,16 @@ public sealed interface Message {
      * An acceptor's report of one slot.
      *
      * @param slot the slot
-     * @param ballot the ballot at which the value was accepted, or {@link Ballot#ZERO} if it was only learned
+     * @param ballot the ballot at which the value was accepted, or {@link Ballot#ZERO} if the sender learned the chosen
+     *     value without voting for it
      * @param value the value
      * @param chosen whether the sender knows that the value is chosen
      */
     record Entry(long slot, Ballot ballot, Value value, boolean chosen) {}
 
     /**
-     * A range of slots whose contents an acceptor has lost. It may have voted for any value in each of them.
+     * A range of slots whose contents an acceptor has lost. The acceptor might have voted for any value in each of
+     * these slots.
      *
      * @param first the first slot
      * @param last the last slot
@@ -239,11 +249,11 @@ public sealed interface Message {
     record Unknown(long first, long last, Ballot upTo) {}
 
     /**
-     * Phase 2a.
+     * Asks the receiver to vote for a value in a slot (phase 2a).
      *
      * @param ballot the leader's ballot
      * @param slot the slot
-     * @param value the value proposed in it
+     * @param value the value that is proposed in the slot
      * @param chosenUpTo the leader's chosen prefix
      */
     record Accept(Ballot ballot, long slot, Value value, long chosenUpTo) implements Message {
@@ -254,7 +264,8 @@ public sealed interface Message {
     }
 
     /**
-     * Phase 2b: the sender has voted for the value that the ballot's leader proposed in each of these slots.
+     * Reports the sender's votes (phase 2b). In each of the given slots, the sender has voted for the value that the
+     * ballot's leader proposed.
      *
      * @param ballot the ballot of the votes
      * @param slots the slots; empty if the sender only reports its chosen prefix
@@ -280,16 +291,17 @@ public sealed interface Message {
     }
 
     /**
-     * Signals that the leader is alive, and carries its watermark (commit index). It never changes the receiver's
-     * promise.
+     * Signals that the leader is alive, and carries its watermark (commit index). A heartbeat never changes the
+     * receiver's promised ballot.
      *
      * @param ballot the leader's ballot
      * @param chosenUpTo the leader's chosen prefix
      * @param clearedUpTo the prefix that every member holds and has applied
-     * @param readRound the read round that is waiting for the response, or 0 if there is none
+     * @param readRound the number of the round of linearizable reads that is waiting for responses to this heartbeat,
+     *     or 0 if no reads are waiting
      * @param leaseNanos the duration of the requested lease, or 0 if none is requested
-     * @param leaseAskedNanos the non-negative time of the lease request on the leader's clock, or 0 if none is
-     *     requested
+     * @param leaseAskedNanos the time on the leader's clock at which the lease was requested, which is never negative;
+     *     0 if no lease is requested
      */
     record Heartbeat(
             Ballot ballot, long chosenUpTo, long clearedUpTo, long readRound, long leaseNanos, long leaseAskedNanos)
@@ -307,13 +319,15 @@ public sealed interface Message {
     }
 
     /**
-     * The response to a {@link Heartbeat} whose ballot was not below the sender's promise. A heartbeat that only
-     * announces chosen slots gets no response, because its leader has just received votes from a quorum.
+     * The response to a {@link Heartbeat}, sent if the heartbeat's ballot is at least the responding node's promised
+     * ballot. A heartbeat that only announces chosen slots gets no response. The leader needs no response in that case,
+     * because it has just received votes from a quorum.
      *
      * @param ballot the ballot of the heartbeat
      * @param chosenUpTo the sender's chosen prefix
      * @param readRound the read round of the heartbeat
-     * @param leaseNanos the duration of the granted lease, as requested, or 0 if none is granted
+     * @param leaseNanos the duration of the granted lease, which equals the requested duration; 0 if no lease is
+     *     granted
      * @param leaseAskedNanos the time of the lease request, copied from the heartbeat
      */
     record HeartbeatAck(Ballot ballot, long chosenUpTo, long readRound, long leaseNanos, long leaseAskedNanos)
@@ -331,8 +345,9 @@ public sealed interface Message {
     }
 
     /**
-     * The watermark for garbage collection. The sender has applied the slots up to this one, and its disk holds their
-     * values and a {@link Record.ChosenUpTo} that covers them.
+     * Reports which slots the sender holds, so that they can be evicted from memory. The sender has applied all slots
+     * up to {@code upTo}. Its disk contains the values of those slots, and a {@link Record.ChosenUpTo} record that
+     * marks them as chosen.
      *
      * @param upTo the last slot
      */
@@ -368,11 +383,11 @@ public sealed interface Message {
     }
 
     /**
-     * The response to a {@link CatchUpRequest}, or one part of it: as many consecutive chosen values as fit into one
-     * chunk.
+     * The response to a {@link CatchUpRequest}, or one part of that response. The message contains as many consecutive
+     * chosen values as fit into one chunk.
      *
      * @param fromSlot the slot of the first value
-     * @param values the values; empty if the sender has none of them
+     * @param values the values; empty if the sender has none of the requested values
      * @param chosenUpTo the sender's chosen prefix
      * @param more whether another part follows without a further request
      */
@@ -401,7 +416,8 @@ public sealed interface Message {
 
     /**
      * Instructs the receiver to campaign immediately. The sender was the leader, and sends no further messages at this
-     * ballot. That decision does not have to be durable, because a ballot is never reused after a restart.
+     * ballot. The sender does not have to record this decision on disk, because it never reuses a ballot after a
+     * restart.
      *
      * @param ballot the ballot that the sender has given up
      */
@@ -413,7 +429,7 @@ public sealed interface Message {
     }
 
     /**
-     * Requests the highest slot in which the receiver has accepted or learned a value. It does not change the
+     * Requests the highest slot in which the receiver has accepted or learned a value. The request does not change the
      * receiver's state.
      *
      * @param round the sender's number for the request
@@ -426,7 +442,7 @@ public sealed interface Message {
     }
 
     /**
-     * The response to a {@link QuorumRead}. A node that has lost votes does not respond.
+     * The response to a {@link QuorumRead}. A node does not respond if its disk has lost some of its votes.
      *
      * @param round the number from the request
      * @param upTo the highest slot, or 0 if there is none

@@ -1,21 +1,24 @@
 package dev.multipaxos.core;
 
 /**
- * The parameters of the protocol. α is part of the bootstrap configuration, so it is the same on every member and never
- * changes.
+ * The parameters of the protocol. The window α ({@code alpha}) is part of the bootstrap configuration, so it is the
+ * same on every member and never changes.
  *
  * @param alpha the pipeline window: a leader proposes in slot {@code s} only if {@code s ≤ chosenUpTo + alpha}. A
- *     larger window hides latency, and a smaller one limits how much an election must merge
+ *     larger window hides latency, and a smaller window limits the number of slots that a candidate must recover in
+ *     phase 1
  * @param ring the number of slots kept in memory, at least {@code 2 × alpha}
  * @param heartbeatTicks the ticks between a leader's heartbeats, and between retransmissions
  * @param electionTicks the election timeout T: a follower campaigns when it has not heard from a leader for a time in
  *     [T, 2T) ticks
- * @param jitterSeed makes the random part of that time differ between clusters; 0 disables the random part
+ * @param jitterSeed the seed for the random part of the election timeout, so that this part differs between clusters; 0
+ *     disables the random part
  * @param chunkBytes the approximate maximum size of one {@link Message.Promise} or {@link Message.CatchUpReply},
  *     counting the payload and {@link #ENTRY_OVERHEAD_BYTES} per slot
- * @param inFlightBytesMax the maximum payload that a leader has proposed and that is not yet chosen; one slot is always
- *     allowed
- * @param retainedBytesMax the maximum payload of chosen and applied slots that stays in memory for lagging members
+ * @param inFlightBytesMax the maximum total size of the values that a leader has proposed and that are not yet chosen.
+ *     One slot may always be in flight, regardless of its size
+ * @param retainedBytesMax the maximum total size of the values that stay in memory after they are applied, so that
+ *     lagging members can fetch them
  * @param leaseNanos the lease duration that a leader requests, or 0 to request none
  * @param leaseUseNanos how long a leader relies on a lease: {@code leaseNanos × (1 − ε)}, where ε bounds the difference
  *     between the clock rates of any two members
@@ -37,14 +40,17 @@ public record Parameters(
     private static final int ELECTION_GROWTH_MAX = 8;
 
     /**
-     * The number of chunks per response. They total a few megabytes, which is less than a transport or a mailbox must
-     * be able to buffer.
+     * The maximum number of chunks per response. Together the chunks amount to a few megabytes. Every transport and
+     * every node's queue of incoming messages must be able to buffer more than that.
      */
     private static final int CHUNKS_PER_RESPONSE = 8;
 
     private static final int CHUNK_BYTES_MAX = Integer.MAX_VALUE / CHUNKS_PER_RESPONSE;
 
-    /** The size that each slot adds to a chunk besides its payload, so that no-ops also count. */
+    /**
+     * The bytes that are counted for each slot in a chunk, in addition to the slot's payload. This overhead makes
+     * no-ops, which have no payload, count toward the chunk size.
+     */
     static final int ENTRY_OVERHEAD_BYTES = 64;
 
     /** The library's default parameters, for a tick of 10 ms. */
@@ -169,7 +175,7 @@ public record Parameters(
     /**
      * Validates the parameters.
      *
-     * @throws IllegalArgumentException if a parameter is invalid; the message names the first such parameter
+     * @throws IllegalArgumentException if a parameter is invalid; the message identifies the first invalid parameter
      */
     public Parameters {
         require(alpha >= 1, "alpha must be at least 1 but is " + alpha);
@@ -195,7 +201,10 @@ public record Parameters(
         return CHUNKS_PER_RESPONSE * chunkBytes;
     }
 
-    /** Returns the payload in memory above which a node stops accepting slots that can wait. */
+    /**
+     * Returns the limit on the total size of the values in memory. Above this limit, a node postpones accepting any
+     * slots that it does not need immediately.
+     */
     long memoryBytesMax() {
         return inFlightBytesMax + retainedBytesMax;
     }

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One number per seat (member index, see {@link Members}), with a default for seats that were never set. Seats may be
- * added at any time.
+ * Stores one number per seat (a node's local index, see {@link Members}). A seat whose number was never set has a
+ * default value. Seats may be added at any time.
  */
 final class PerMember {
 
@@ -22,7 +22,7 @@ final class PerMember {
         return seat < numbers.length ? numbers[seat] : defaultValue;
     }
 
-    /** Sets the seat's number if the new one is higher. */
+    /** Sets the seat's number, but only if the new number is higher than the current number. */
     void raise(int seat, long number) {
         if (number > of(seat)) {
             set(seat, number);
@@ -66,7 +66,7 @@ final class PerMember {
         return min;
     }
 
-    /** Returns the set of seats whose number is at least the given one. */
+    /** Returns the set of seats whose number is at least {@code number}. */
     long atLeast(long number) {
         long seats = 0;
         for (int seat = 0; seat < numbers.length; seat++) {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Paxos proposer for one ballot. It runs phase 1 once, then phase 2 for many slots concurrently ({@code
- * docs/internals/protocol.md} §4 and §5). Its proposals are stored only as the local acceptor's votes at that ballot,
- * so there is no second copy that could disagree.
+ * docs/internals/protocol.md} §4 and §5). The proposer does not store its proposals separately. It uses the local
+ * acceptor's votes at that ballot, so there is no second copy that could differ from those votes.
  */
 final class Proposer {
 
@@ -22,10 +22,12 @@ final class Proposer {
      * @param ballot the ballot, or {@link Ballot#ZERO} when idle
      * @param recovery the acceptors' phase-1 responses, or null when idle
      * @param slotIn the next unused slot
-     * @param votes the voters of each pending slot, from the first slot that is not chosen to the last one in memory
-     * @param resendBelow the pending slots below this one were already pending at the last retransmission
-     * @param announcedUpTo the highest watermark sent to all members at this ballot
-     * @param releases the ballot that was given up in favor of this one
+     * @param votes for each pending slot, the set of nodes that have voted, with one bit per seat (a node's local
+     *     index, see {@link Members}). The list runs from the first slot that is not chosen to the last slot in memory
+     * @param resendBelow the bound for retransmissions: any pending slot below it was already pending at the time of
+     *     the last retransmission
+     * @param announcedUpTo the highest watermark (commit index) that was sent to all members at this ballot
+     * @param releases the ballot that the previous leader gave up when it transferred leadership to this node
      */
     record State(
             Ballot ballot,
@@ -40,15 +42,15 @@ final class Proposer {
     }
 
     /**
-     * Data in flight occupies the queues of sockets, receivers and disks. A few megabytes keep all of them busy, and
-     * more only lengthens the queues until they drop data. Further proposals therefore wait here, even if the memory
-     * limit would allow them.
+     * Data in flight occupies the queues of sockets, receivers and disks. A few megabytes are enough to keep all of
+     * them busy. More data only lengthens the queues until they overflow. Once this amount is in flight, further
+     * proposals therefore wait, even if the memory limit would allow them.
      */
     private static final long IN_FLIGHT_BYTES_MAX = 8 << 20;
 
     /**
-     * With at least this number of bytes in flight, messages that only announce chosen slots would take a tenth of the
-     * members' time.
+     * While at least this number of bytes is in flight, the leader sends no separate messages to announce chosen slots.
+     * Under such load, the members would spend a tenth of their time on those messages.
      */
     private static final long BUSY_BYTES = 8 << 10;
 
@@ -58,7 +60,9 @@ final class Proposer {
     private final ReplicatedLog log;
     private final Learner learner;
     private final Acceptor acceptor;
-    private final long[] votes; // Indexed by slot, in a ring as large as the log's. Only pending slots are valid.
+    // A ring buffer that is indexed by slot and has the same capacity as the log. Only the entries of pending slots are
+    // valid.
+    private final long[] votes;
 
     private Ballot ballot = Ballot.ZERO;
     private @Nullable Recovery recovery;
@@ -67,7 +71,8 @@ final class Proposer {
     private long bytesInFlight; // The payload of the slots that are pending at this ballot.
     private long announcedUpTo; // The highest watermark sent to all members at this ballot.
     private long invited; // The seats of the nodes that are to become members.
-    private Ballot releases = Ballot.ZERO; // The ballot that was given up in favor of this one.
+    // The ballot that the previous leader gave up when it transferred leadership to this node.
+    private Ballot releases = Ballot.ZERO;
     private boolean closed; // If true, no new values are proposed.
 
     Proposer(int self, Parameters parameters, Members members, ReplicatedLog log, Learner learner, Acceptor acceptor) {
@@ -92,7 +97,10 @@ final class Proposer {
         return recovery == null;
     }
 
-    /** Starts phase 1 with an unused ballot. Another leader may have given up its ballot in favor of this one. */
+    /**
+     * Starts phase 1 with an unused ballot. If the previous leader transferred leadership to this node, {@code givenUp}
+     * is that leader's ballot.
+     */
     void prepare(Ballot fresh, Ballot givenUp, Effects effects) {
         ballot = fresh;
         releases = givenUp;
@@ -105,8 +113,8 @@ final class Proposer {
     }
 
     /**
-     * Returns the seats that receive proposals: all current and prospective voters, and this node even if it was
-     * removed, because its acceptor stores its proposals.
+     * Returns the seats of the nodes that receive proposals: all current and prospective voters, and this node. This
+     * node is included even if it was removed from the membership, because the local acceptor stores the proposals.
      */
     private long audience() {
         return members.needed() | invited | members.bit(self);
@@ -118,8 +126,8 @@ final class Proposer {
     }
 
     /**
-     * Sends a prepare request to each node whose response is incomplete. Initially that is every node, including this
-     * one.
+     * Sends a prepare request to each node whose response is incomplete. Initially every node receives the request,
+     * including this node.
      */
     void askForPromises(Effects effects) {
         Recovery merging = recovery;
@@ -159,7 +167,8 @@ final class Proposer {
     }
 
     /**
-     * Merges a chunk of a promise, and immediately requests the rest if the acceptor requires another request.
+     * Adds a chunk of a promise to the phase-1 results. If the acceptor stopped because its response reached the size
+     * limit, this method immediately requests the rest.
      *
      * @return whether the chunk contained new information
      */
@@ -178,8 +187,8 @@ final class Proposer {
     }
 
     /**
-     * Records that a slot was learned as chosen. No new value is proposed in that slot, and all earlier slots are left
-     * to recovery.
+     * Records that this node has learned that a slot is chosen. No new value is proposed in that slot or in any earlier
+     * slot. The earlier slots are filled from the phase-1 results instead.
      */
     void onLearned(long slot) {
         Recovery merging = recovery;
@@ -189,13 +198,16 @@ final class Proposer {
         }
     }
 
-    /** Returns whether a phase-1 quorum of the first pending slot's configuration has responded completely. */
+    /**
+     * Returns whether complete promises have arrived from a phase-1 quorum. The quorum is counted among the voters of
+     * the first pending slot.
+     */
     boolean isElected() {
         Recovery merging = recovery;
         return merging != null && members.of(learner.chosenUpTo() + 1).isPhase1Quorum(merging.complete());
     }
 
-    /** Returns the seats that have responded completely. */
+    /** Returns the seats of the nodes whose promises have arrived completely. */
     long answered() {
         return recovery == null ? 0 : recovery.complete();
     }
@@ -209,7 +221,10 @@ final class Proposer {
         return isElected() && merging != null && learner.chosenUpTo() >= merging.top();
     }
 
-    /** Returns whether the first pending slot can only be learned from another node. */
+    /**
+     * Returns whether this node cannot propose a value for the first pending slot, and must instead fetch the slot's
+     * value from another node.
+     */
     boolean mustFetch() {
         Recovery merging = recovery;
         long slot = learner.chosenUpTo() + 1;
@@ -220,16 +235,16 @@ final class Proposer {
     }
 
     /**
-     * Returns whether this node proposed a different value in the slot at its current ballot. If so, it must send no
-     * further messages at that ballot.
+     * Returns whether this node, at its current ballot, proposed a value for the slot that differs from the chosen
+     * value. If so, the node must send no further messages at that ballot.
      */
     boolean contradicts(long slot, Value chosen) {
         return !isIdle() && log.isVotedAt(slot, ballot) && !log.value(slot).equals(chosen);
     }
 
     /**
-     * Returns whether this node has a proposal at its current ballot that is not known to be chosen, in any slot up to
-     * {@code last}.
+     * Returns whether any slot up to {@code last} contains a pending proposal: a value that this node proposed at its
+     * current ballot and does not yet know to be chosen.
      */
     boolean hasProposedUpTo(long last) {
         for (long slot = learner.chosenUpTo() + 1; !isIdle() && slot <= Math.min(last, log.top()); slot++) {
@@ -241,8 +256,8 @@ final class Proposer {
     }
 
     /**
-     * Returns whether this node may propose in the slot. This replaces the usual "phase 1 is complete" condition, and
-     * is checked for each slot immediately before proposing in it.
+     * Returns whether this node may propose in the slot. Classic Multi-Paxos checks once that phase 1 is complete. This
+     * proposer instead checks each slot immediately before proposing a value for that slot.
      */
     private boolean mayPropose(long slot) {
         Recovery merging = recovery;
@@ -253,8 +268,8 @@ final class Proposer {
     }
 
     /**
-     * Returns the number of new slots that can be proposed now. Chosen slots after a pending one stay in memory and
-     * count toward the memory limit.
+     * Returns the number of new slots that can be proposed now. Chosen slots that follow a pending slot stay in memory
+     * and count toward the memory limit.
      */
     int openSlots() {
         if (closed || !isElected() || !mayPropose(slotIn) || log.bytes() > parameters.memoryBytesMax()) {
@@ -280,7 +295,10 @@ final class Proposer {
         propose(slotIn++, value, effects);
     }
 
-    /** Proposes the values found in phase 1 again, and no-ops in the gaps, as far as the window allows. */
+    /**
+     * Proposes the values that were found in phase 1 again, and fills the gaps between them with no-ops. Only slots
+     * within the window of {@link Parameters#alpha} slots are proposed.
+     */
     void proposeRecovered(Effects effects) {
         Recovery merging = recovery;
         if (merging == null) {
@@ -346,8 +364,8 @@ final class Proposer {
     }
 
     /**
-     * Resends the slots that have been pending for a retransmission interval to the nodes that have not voted for them.
-     * It starts with the lowest slots and sends about one chunk per call.
+     * Resends the proposals that have been pending for a whole retransmission interval. Each proposal goes only to the
+     * nodes that have not voted for it. The method starts with the lowest slots and sends about one chunk per call.
      */
     void resend(Effects effects) {
         long bytes = 0;
@@ -377,7 +395,10 @@ final class Proposer {
         }
     }
 
-    /** Recomputes the bytes in flight after slots became chosen other than through the votes that this node counted. */
+    /**
+     * Recomputes the number of bytes in flight. This is needed when this node has learned that slots are chosen by some
+     * means other than counting votes.
+     */
     void recountBytesInFlight() {
         bytesInFlight = 0;
         for (long slot = learner.chosenUpTo() + 1; slot < slotIn && slot <= log.top(); slot++) {
@@ -389,8 +410,8 @@ final class Proposer {
 
     /**
      * Returns whether the watermark has advanced since it was last sent to all members, in which case the caller must
-     * send it. While much data is in flight, the watermark waits for the next proposal or for that data to be chosen,
-     * one of which happens within a round trip.
+     * send the new watermark. While much data is in flight, this method returns false. The watermark is then sent with
+     * the next proposal, or once the data in flight is chosen. One of those two events happens within a round trip.
      */
     boolean takeUnannouncedWatermark() {
         if (bytesInFlight >= BUSY_BYTES) {
@@ -426,8 +447,8 @@ final class Proposer {
     }
 
     /**
-     * Returns the seats whose votes this node counted for its own proposal, for diagnostics. Counting stops once the
-     * value is chosen.
+     * Returns the seats of the nodes whose votes were counted for this node's proposal in the slot. The result is used
+     * for diagnostics. Counting stops once the value is chosen.
      */
     long counted(long slot) {
         return !isIdle() && log.isVotedAt(slot, ballot) ? votes[at(slot)] : 0;

@@ -74,7 +74,7 @@ public record Register(
      * Finds a change by its id.
      *
      * @param id the id of the change
-     * @return the slot in which the change took effect; 0 if the change has not taken effect or is too old to be
+     * @return the slot in which the change was chosen; 0 if the change has not been applied or is too old to be
      *     remembered
      */
     public long slotOf(long id) {

@@ -5,7 +5,8 @@ package dev.multipaxos.core;
  * starts with a different data directory has lost its promises, and therefore counts as a different node.
  *
  * @param node the node id, positive
- * @param storage the storage id; 0 for an initial member whose storage id is not yet in the log @param zone the failure
+ * @param storage the storage id; 0 for an initial member whose storage id is not yet in the log
+ * @param zone the failure
  *     domain; empty if members are counted individually
  */
 public record Voter(int node, long storage, String zone) {
@@ -14,7 +15,7 @@ public record Voter(int node, long storage, String zone) {
      * Creates a member without a zone.
      *
      * @param node the node id, positive
-     * @param storage the storage id; 0 for an initial member whose storage is not yet in the log
+     * @param storage the storage id; 0 for an initial member whose storage id is not yet in the log
      */
     public Voter(int node, long storage) {
         this(node, storage, "");

@@ -27,15 +27,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Discovers the members of one cluster. A survey contacts all known addresses in parallel, and then the addresses
- * listed in the responses. The probe remembers the members between surveys, so it still finds the cluster after every
- * seed has been replaced. It stays bound to the cluster that responded first. Any thread may call it.
+ * Discovers the members of one cluster. Each search is called a survey. A survey contacts all known addresses in
+ * parallel, and then contacts the addresses listed in the responses. The probe remembers the members between surveys,
+ * so it still finds the cluster even if all members at the seed addresses (the addresses given initially) have been
+ * replaced. The probe stays bound to the cluster that responded first. Any thread may call its methods.
  */
 final class ClusterProbe {
     /** The maximum extra time that slower members get after the first healthy member has responded. */
     private static final long GRACE_NANOS_MAX = 500_000_000L;
 
-    /** Thrown if only members of a different cluster than the expected one have responded. */
+    /** Thrown if all responses came from nodes that do not belong to the expected cluster. */
     static final class OtherCluster extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -70,7 +71,10 @@ final class ClusterProbe {
         expected = source;
     }
 
-    /** Records the instance id, unless one is already known. {@return whether the id can belong to this cluster} */
+    /**
+     * Records the instance id, unless an instance id is already known. This random id distinguishes clusters that were
+     * bootstrapped with the same configuration. {@return whether the id can belong to this cluster}
+     */
     boolean learnInstance(long id) {
         return !InstanceId.differ(id, instance.updateAndGet(known -> InstanceId.isKnown(known) ? known : id));
     }
@@ -80,8 +84,9 @@ final class ClusterProbe {
     }
 
     /**
-     * Requests a member's description, and fails if a node of another cluster now uses the address. The handshake of a
-     * request cannot distinguish clusters that were bootstrapped with the same configuration.
+     * Requests a member's description, and fails if a node of another cluster now uses the address. This check is
+     * needed because the connection handshake cannot distinguish clusters that were bootstrapped with the same
+     * configuration.
      */
     CompletableFuture<Description> identify(String member) {
         return requests().describe(member).thenApply(description -> {
@@ -92,7 +97,7 @@ final class ClusterProbe {
         });
     }
 
-    /** {@return requests that only the members of this cluster accept} */
+    /** {@return a request sender whose requests are accepted only by the members of this cluster} */
     MemberRequests requests() {
         return requests.forCluster(cluster);
     }
@@ -124,8 +129,9 @@ final class ClusterProbe {
     /**
      * Contacts every address once. Returns when all requests have completed or failed, or after the timeout.
      *
-     * @param awaited selects the members that get the full timeout even after a healthy member has responded
-     * @param withStatus whether to request the status, which requires the permission to operate
+     * @param awaited selects the members that the survey waits for until the timeout, even after a healthy member has
+     *     responded
+     * @param withStatus whether to request each node's status; such a request requires operator permission
      * @throws PaxosException.Unavailable if no node responds
      * @throws PaxosException.InvalidConfiguration if the seeds belong to different clusters
      */
@@ -288,8 +294,8 @@ final class ClusterProbe {
         }
 
         /**
-         * {@return the best response from a node} A response with a status is preferred, and after that a response from
-         * the node's own address.
+         * {@return the best response from a node} The first preference is a response that includes a status. The second
+         * preference is a response from the node's own address.
          */
         private @Nullable Response responseOf(int id) {
             String own = newest().addresses().getOrDefault(id, "");

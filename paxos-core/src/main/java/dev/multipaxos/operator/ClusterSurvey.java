@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a cluster and their state, as {@link Operator#survey} found them. The membership is the newest one
- * that any responding node knows.
+ * The members of a cluster and their state, as {@link Operator#survey} found them. If the responding nodes report
+ * different memberships, the newest membership is used.
  *
  * @param members the members, ascending by id
- * @param leader the id of the leader; 0 if no responding member knows one
+ * @param leader the id of the leader; 0 if no responding member knows a leader
  * @param settled whether the last membership change is complete
  */
 public record ClusterSurvey(List<Entry> members, int leader, boolean settled) {
@@ -24,7 +24,7 @@ public record ClusterSurvey(List<Entry> members, int leader, boolean settled) {
      * The result for one member.
      *
      * @param id the node id
-     * @param address the address that the other members use for this member; empty if they know none
+     * @param address the address that the other members use for this member; empty if they know no address
      * @param reachedAt the address at which the member responded. It equals {@code address} unless the member was
      *     reached by another route, such as a tunnel
      * @param isWitness whether the member is known to have no state machine
@@ -39,7 +39,10 @@ public record ClusterSurvey(List<Entry> members, int leader, boolean settled) {
             @Nullable NodeStatus status,
             String failure) {
 
-        /** Returns a rank where lower is better. A ready follower comes first, to keep load off the leader. */
+        /**
+         * Returns the member's rank as a source of data; a lower rank is better. A ready follower comes first, to keep
+         * load off the leader.
+         */
         private int rank() {
             if (status == null) {
                 return 4;

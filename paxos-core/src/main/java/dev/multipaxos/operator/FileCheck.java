@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param header the file's header; null if it cannot be read
  * @param lastSlot the slot of a backup, or the last readable slot of a log; 0 if there is none
  * @param problem a description of the problem, including the file name; empty if the file is intact
- * @param isCut whether a log ends inside a part, as it does while the part is being written or after a crash
+ * @param isCut whether a log file ends in the middle of a part (a checksummed block). This happens while the part is
+ *     being written, or after a crash
  */
 record FileCheck(Path file, @Nullable BackupHeader header, long lastSlot, String problem, boolean isCut) {
 
@@ -76,8 +77,8 @@ record FileCheck(Path file, @Nullable BackupHeader header, long lastSlot, String
     }
 
     /**
-     * {@return a message for a failure to read a file, including the file name} If the thread was interrupted, the file
-     * is not at fault and the failure is rethrown.
+     * {@return a message that describes a read failure and includes the file name} If the thread was interrupted, the
+     * file is not at fault and the failure is rethrown.
      */
     static String describe(Path file, IOException failure) throws IOException {
         if (Thread.currentThread().isInterrupted()) {

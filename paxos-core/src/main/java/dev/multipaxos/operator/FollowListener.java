@@ -1,6 +1,6 @@
 package dev.multipaxos.operator;
 
-/** Observes {@link Operator#follow}. The methods may be called on any thread, and the copy waits until they return. */
+/** Observes {@link Operator#follow}. The methods may be called on any thread, and copying pauses until they return. */
 public interface FollowListener {
 
     /**
@@ -11,8 +11,8 @@ public interface FollowListener {
     void event(String message);
 
     /**
-     * Reports the state of the copy. This is called about once a second, and less often while a request waits for its
-     * timeout.
+     * Reports the state of the copy. This is called about once a second, but less often while the copy is waiting for a
+     * request that gets no response.
      *
      * @param status the current state
      */

@@ -6,10 +6,12 @@ import java.time.Duration;
  * The state of a continuous backup.
  *
  * @param copiedSlot the last slot that is durable in the directory
- * @param clusterSlot the highest slot that a member has reported as chosen; it is out of date during a stall
- * @param lag the directory contains every command that was acknowledged more than this duration ago. A quorum confirms
- *     this about once a second
- * @param stall the reason why the copy has made no progress for longer than the timeout; empty if it is not stalled
+ * @param clusterSlot the highest slot that a member has reported as chosen; this value is out of date while the copy is
+ *     stalled
+ * @param lag how far the copy lags: the directory contains every command that was acknowledged more than this duration
+ *     ago. The lag is based on a confirmation from a quorum, which is obtained about once a second
+ * @param stall the reason why the copy is stalled, that is, has made no progress for longer than the timeout; empty if
+ *     the copy is not stalled
  */
 public record FollowStatus(long copiedSlot, long clusterSlot, Duration lag, String stall) {
 

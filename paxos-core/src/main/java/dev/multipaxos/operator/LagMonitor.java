@@ -4,16 +4,16 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Measures how far a {@link LogCopy} lags, and reports stalls. A member that sends no slots may be idle or stuck, so
- * the copy is up to date only when it reaches a slot that a quorum has confirmed. An instance is owned by the thread of
- * the copy.
+ * Measures how far a {@link LogCopy} lags, and reports stalls. If a member sends no slots, either the cluster is idle
+ * or the member is stuck. The copy therefore counts as up to date only when it reaches a slot that a quorum has
+ * confirmed as the end of the log. An instance is owned by the thread of the copy.
  */
 final class LagMonitor {
     private static final long STATUS_NANOS = 1_000_000_000L;
     private static final long REMINDER_NANOS = 60_000_000_000L;
     /**
-     * The minimum stall timeout. An idle cluster confirms only once a second, so a shorter timeout would report false
-     * stalls.
+     * The minimum stall timeout. In an idle cluster, the only progress is a quorum's confirmation once a second, so a
+     * shorter timeout would cause false reports of stalls.
      */
     private static final long STALL_NANOS_MIN = 3_000_000_000L;
 
@@ -134,7 +134,7 @@ final class LagMonitor {
                 : "no quorum confirms that slot " + copiedSlot + " is the last one";
     }
 
-    /** Sends the events and status reports that are due to the listener. */
+    /** Sends the listener any events and status reports that are due. */
     void report() {
         long now = nanoTime.getAsLong();
         boolean wasStalled = isStalled;

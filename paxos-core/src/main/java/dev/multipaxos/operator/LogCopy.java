@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a directory up to date with periodic backups and the log between them. Any member can provide the next part of
- * the log, because chosen values are the same everywhere. Owned by one thread.
+ * Keeps a backup directory up to date by taking periodic backups and copying the log between the backups. Any member
+ * can provide the next part of the log, because chosen values are the same everywhere. Owned by one thread.
  */
 final class LogCopy {
     private static final long FILE_BYTES = 64 << 20;
@@ -48,7 +48,8 @@ final class LogCopy {
     /**
      * Runs until the thread is interrupted.
      *
-     * @param waitsAtStart whether to resume a directory that already has a backup even if no member responds at first
+     * @param waitsAtStart whether to keep trying if no member responds at startup. This applies only if the directory
+     *     already has a backup
      */
     static void run(
             ClusterProbe probe,
@@ -127,7 +128,7 @@ final class LogCopy {
             }
             probe.expect(any, "the backups in " + directory.place());
             FileCheck progress = directory.checkProgress(null);
-            // The record may have the instance id even if the backup does not.
+            // The progress record may contain the cluster's instance id even if the backup does not.
             if (progress != null && progress.isIntact()) {
                 probe.learnInstance(progress.requireHeader().instanceId());
             }
@@ -167,8 +168,8 @@ final class LogCopy {
         FileCheck check = directory.checkProgress(keys);
         if (check != null && check.isIntact() && !check.requireHeader().isOfOtherCluster(newest)) {
             BackupProgress stored = BackupProgress.stored(check.requireHeader());
-            // Slots lost to corruption stay in the record, so that a restore detects the loss until they are copied
-            // again.
+            // The progress record keeps its slot even if corruption has shortened the log. A restore can then detect
+            // that slots are missing, as long as they have not been copied again.
             return new BackupProgress(Math.max(last, stored.slot()), stored.completeMillis());
         }
         return new BackupProgress(
@@ -228,8 +229,8 @@ final class LogCopy {
     }
 
     /**
-     * Takes a new backup if the newest backup or a log file after it was deleted, because the current state cannot be
-     * restored without them.
+     * Takes a new backup if the newest backup, or a log file that follows that backup, has been deleted. The current
+     * state cannot be restored without all of these files.
      */
     private void replaceDeletedFiles() throws IOException {
         written.removeIf(path -> BackupDirectory.slotOf(path) <= newest.slot());
@@ -247,15 +248,17 @@ final class LogCopy {
     }
 
     /**
-     * Handles the case that the member has trimmed the next slot. Another member may still have the slot. Otherwise the
-     * log resumes after a backup.
+     * Handles the case in which the source member has already trimmed the next slot from its journal. If another member
+     * still has the slot, the copy switches to that member. Otherwise the copy leaves a gap in the log and resumes
+     * after the slot of a backup.
      */
     private void bridgeGap(String why) throws IOException {
         if (source.findHolder(next)) {
             return;
         }
         long last = directory.lastSlot();
-        if (last >= next) { // The copy had rewound to start a new file after a backup.
+        // The directory already has this slot. The copy had only gone back to it to start a new file after a backup.
+        if (last >= next) {
             continueAt(last + 1);
             return;
         }
@@ -263,7 +266,8 @@ final class LogCopy {
             listener.event("WARNING: no member has slot " + next + " any more, so the log waits for a new backup");
             newest = backups.take();
         }
-        // A backup that was already running may be too old, in which case the next step retries.
+        // If the backup was already running, it may be too old to cover the gap. In that case the next step tries
+        // again.
         if (next <= newest.slot()) {
             listener.event("WARNING: " + why + ": slots " + next + " to " + newest.slot()
                     + " are missing from the log, which continues after the backup of slot " + newest.slot());

@@ -14,15 +14,15 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the member from which a {@link LogCopy} reads. The member is replaced when it fails, stops advancing, or
- * cannot keep up with the cluster. An instance is owned by the thread of the copy.
+ * Selects the member from which a {@link LogCopy} reads. Another member is selected when the current member fails,
+ * stops advancing, or cannot keep up with the cluster. An instance is owned by the thread of the copy.
  */
 final class LogSource {
     private static final int PART_BYTES = 1 << 20;
     private static final long BARRIER_NANOS = 1_000_000_000L;
-    /** A member that delivers neither slots nor a confirmation for this long is replaced. */
+    /** If a member delivers neither slots nor a quorum's confirmation for this long, another member is selected. */
     private static final long SILENCE_NANOS = 3_000_000_000L;
-    /** A member that delivers slots, but does not catch up for this long, is replaced too. */
+    /** If a member delivers slots but the copy has not caught up for this long, another member is selected too. */
     private static final long LAGGING_NANOS = 30_000_000_000L;
 
     private final ClusterProbe probe;
@@ -78,7 +78,7 @@ final class LogSource {
         }
     }
 
-    /** {@return the member's response to a request for the log from this slot on} */
+    /** {@return the member's response to a request for the log, starting at this slot} */
     Operated read(long slot) throws IOException {
         return read(address(), slot);
     }
@@ -93,7 +93,8 @@ final class LogSource {
     }
 
     /**
-     * Requests a quorum's confirmation or collects its result, without blocking. Abandons the member if it is stuck.
+     * Asks a quorum to confirm where the log ends, or collects the result of an earlier such request. This method does
+     * not block. It also abandons the current member if that member is stuck.
      */
     void check() throws IOException {
         String from = address();
@@ -103,7 +104,8 @@ final class LogSource {
             barrier = null;
             try {
                 long slot = Waits.await(pending);
-                if (slot < copiedAtBarrier) { // This is the only way to distinguish clusters without an instance id.
+                // If a cluster has no instance id, only this check can reveal that it is the wrong cluster.
+                if (slot < copiedAtBarrier) {
                     throw new IOException(
                             from + " belongs to another cluster: a quorum confirms that its log ends at slot " + slot
                                     + ", but slot " + copiedAtBarrier + " was already copied. Use another directory");

@@ -36,7 +36,8 @@ import java.util.concurrent.TimeoutException;
  * @param group the members' group
  * @param cluster the expected cluster id, or {@link #ANY_CLUSTER}; members of another cluster reject the requests
  * @param timeout how long to wait for a response
- * @param snapshotTimeout how long to wait for a member that responds but makes no progress with a snapshot
+ * @param snapshotTimeout how long to wait for a snapshot if the member still responds but the snapshot makes no
+ *     progress
  */
 record MemberRequests(Transport transport, int group, long cluster, Duration timeout, Duration snapshotTimeout) {
     static final long ANY_CLUSTER = 0;
@@ -61,7 +62,8 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
     /**
      * Asks a member to pass a linearizable read barrier, which needs a quorum.
      *
-     * @return a slot that the member has executed, and that includes every command acknowledged before this call
+     * @return a slot that the member has executed. The log up to this slot includes every command that was acknowledged
+     *     before this call
      */
     CompletableFuture<Long> readIndex(String member) {
         return require(member, new Operate(Task.READ_INDEX, 0, 0))
@@ -71,9 +73,10 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
     }
 
     /**
-     * Obtains a read index from a member of an earlier version, which responds to the read index request with its
-     * status. Such a member passes the same barrier for an empty linearizable query, and does so before the authorizer
-     * or the state machine can reject the query.
+     * Obtains a read index from a member that runs an earlier library version. Such a member does not support the read
+     * index request, and responds to it with its status. This method therefore sends an empty linearizable query, which
+     * makes the member pass the same read barrier. It does not matter if the authorizer or the state machine rejects
+     * the query, because that happens only after the barrier.
      */
     private CompletableFuture<Long> readIndexByQuery(String member) {
         return send(member, new Query(1, ReadTerms.Guarantee.LINEARIZABLE, Bytes.EMPTY), ClientMessage.class)
@@ -116,7 +119,8 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
         Operate request = new Operate(1, Task.ROTATE_KEYS, 0, token, snapshotTimeout.toMillis(), 0, 0, 0);
         return status(member)
                 .thenCompose(status -> {
-                    // Quorum sizes are reported since the version that added key rotation.
+                    // A member that reports no quorum sizes is too old for key rotation, because one version added both
+                    // features.
                     if (status.membership().phase1() == 0) {
                         throw new PaxosException.Unavailable(
                                 member + ": its library version cannot finish a key rotation. Upgrade it first");
@@ -186,7 +190,7 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
         return new PaxosException.Unavailable(member + ": " + reason(response));
     }
 
-    /** {@return the member's explanation of a response that is not OK, safe to print} */
+    /** {@return the member's explanation of a response that is not OK} The text is safe to print. */
     static String reason(Operated response) {
         return PeerText.oneLine(response.body().toUtf8());
     }

@@ -16,15 +16,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tracks the sessions that are still open at the end of a restored history. They cannot be omitted from the history,
- * because commands of an unknown session have no effect. The restored log therefore closes them at its end, which also
- * notifies the state machine.
+ * Tracks the sessions that are still open at the end of a restored history. These sessions cannot simply be omitted
+ * from the history. Commands of an unknown session have no effect, so the commands of an omitted session would be lost.
+ * Instead, commands that close the sessions are appended to the restored log. Closing a session also notifies the state
+ * machine.
  */
 final class OpenSessions implements RestoreSource.Visitor {
     /** The maximum number of sessions that one slot closes. */
     private static final int ENDED_PER_SLOT = 1_000;
 
-    /** The limits on all sessions together are disabled, since closing an evicted session has no effect. */
+    /**
+     * The limits that apply to all sessions together are disabled here, so this table may keep a session that the
+     * cluster has evicted. That is harmless, because closing an evicted session has no effect.
+     */
     private final Sessions sessions = new Sessions(new SessionRules(
             SessionRules.STANDARD.timeoutMillis(), SessionRules.STANDARD.window(), Integer.MAX_VALUE, Long.MAX_VALUE));
 
@@ -61,7 +65,7 @@ final class OpenSessions implements RestoreSource.Visitor {
         return true;
     }
 
-    /** {@return the values that close the open sessions, one per slot} */
+    /** {@return the values that close the open sessions} Each value fills one slot. */
     List<Value> ends() {
         List<Long> ids = sessions.ids();
         List<Value> slots = new ArrayList<>();

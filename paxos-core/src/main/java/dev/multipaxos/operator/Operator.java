@@ -24,12 +24,13 @@ import java.util.function.IntPredicate;
 
 /**
  * An admin client for a running cluster. It reads the status of members, transfers leadership, and takes snapshots and
- * backups. A member that has an {@link dev.multipaxos.spi.Authorizer} requires the permission {@link
- * dev.multipaxos.spi.Authorizer.Action#OPERATE}. Members whose library version predates this class reject its requests.
+ * backups. If a member has an {@link dev.multipaxos.spi.Authorizer}, this client needs the permission {@link
+ * dev.multipaxos.spi.Authorizer.Action#OPERATE}. A member rejects the requests if its library version is older than
+ * this class.
  *
- * <p>A method that takes one address uses only that member. A method that takes a list of addresses discovers all
- * members through them, selects a healthy member, and fails over to another member if necessary. It fails immediately
- * if every connection is refused.
+ * <p>A method that takes one address uses only that member. A method that takes a list of addresses uses those
+ * addresses to discover all members. It then selects a healthy member, and fails over to another member if necessary.
+ * Such a method fails immediately if every connection is refused.
  *
  * <p><b>Threads.</b> Any thread may call the methods. Futures are completed on a transport thread, which must not be
  * blocked. Blocking methods throw {@link java.io.InterruptedIOException} if the thread is interrupted.
@@ -48,8 +49,9 @@ public final class Operator implements AutoCloseable {
     /**
      * Starts an operator for group 1, with the default limits.
      *
-     * @param transport the transport that connects to the members, with TLS if they require it. This method starts it
-     *     on a loopback port that rejects all incoming connections, and {@link #close} closes it
+     * @param transport the transport that connects to the members. It must use TLS if the members require TLS. This
+     *     method starts the transport on a loopback port that rejects all incoming connections, and {@link #close}
+     *     closes the transport
      * @return the operator
      * @throws IOException if the transport cannot be started
      */
@@ -72,14 +74,15 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Sets how long to wait without progress. An operation that makes progress, such as a large copy, has no time
-     * limit.
+     * Sets how long to wait for an operation that makes no progress. An operation that makes progress, such as a large
+     * copy, has no time limit.
      *
      * @param response the timeout for a response and for a quorum's confirmation; 20 seconds by default. The
      *     transport's own limit for {@link Transport#ask} also applies
-     * @param snapshot the timeout for a member that responds but neither writes nor sends any bytes of a snapshot; one
-     *     hour by default
-     * @return an operator with these timeouts; it shares the transport with this one, so closing either closes both
+     * @param snapshot how long to wait for a snapshot if the member still responds but neither writes nor sends any
+     *     bytes of the snapshot; one hour by default
+     * @return an operator with these timeouts; the two operators share one transport, so closing either operator closes
+     *     both
      * @throws IllegalArgumentException if a timeout is not positive or is longer than a year
      */
     public Operator withTimeouts(Duration response, Duration snapshot) {
@@ -95,8 +98,8 @@ public final class Operator implements AutoCloseable {
      * Discovers all members and requests their status in parallel.
      *
      * @param members the addresses of some members, as {@code host:port}
-     * @param awaited selects by id the members that get the full timeout to respond. The others get half a second after
-     *     the first healthy member has responded
+     * @param awaited selects, by id, the members that get the full timeout to respond. Once the first healthy member
+     *     has responded, the survey waits at most another half second for the members that are not selected
      * @return the members and their status
      * @throws IOException if the thread is interrupted
      * @throws PaxosException.Unavailable if no node responds; the message gives the reason for each address
@@ -108,8 +111,8 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Discovers all members without requesting their status. This requires no permission, and fails in the same cases
-     * as {@link #survey}.
+     * Discovers all members without requesting their status. This method requires no permission, and fails in the same
+     * cases as {@link #survey}.
      *
      * @param members the addresses of some members, as {@code host:port}
      * @return the members
@@ -151,7 +154,7 @@ public final class Operator implements AutoCloseable {
      * @return the id of the new leader
      * @throws IOException if the thread is interrupted
      * @throws PaxosException.NotExecuted if the cluster reports that leadership was not transferred
-     * @throws PaxosException.Unavailable if the target member does not respond, or no member does
+     * @throws PaxosException.Unavailable if the intended new leader does not respond, or if no member responds
      */
     public int transferLeadership(List<String> members, int node) throws IOException {
         ClusterProbe probe = new ClusterProbe(requests, members);
@@ -195,12 +198,12 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Asks a member to finish its key rotation, like {@link dev.multipaxos.PaxosNode#finishKeyRotation}. The deadline
-     * is the snapshot timeout of {@link #withTimeouts}.
+     * Asks a member to finish its key rotation, like {@link dev.multipaxos.PaxosNode#finishKeyRotation}. The member
+     * must finish within the snapshot timeout that was set with {@link #withTimeouts}.
      *
      * @param member the member's address, as {@code host:port}
-     * @return the encryption status of the member's storage after the rotation. On failure, the future fails with
-     *     {@link PaxosException.Unavailable}
+     * @return the encryption status of the member's data directory after the rotation. On failure, the future fails
+     *     with {@link PaxosException.Unavailable}
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(String member) {
         return requests.finishKeyRotation(member);
@@ -254,12 +257,12 @@ public final class Operator implements AutoCloseable {
      * @param options the encryption keys, and whether a stale backup is acceptable
      * @return a description of the backup
      * @throws IOException if the file exists or cannot be written, or a key is not available
-     * @throws PaxosException.Unavailable if no quorum confirms that any member is up to date, or the copy fails from
-     *     every member
+     * @throws PaxosException.Unavailable if no quorum confirms that any member is up to date, or copying fails for
+     *     every member that is tried
      */
     public BackupResult backUp(List<String> members, Path file, BackupOptions options) throws IOException {
         requireAbsent(file);
-        // Two backups may have the same target.
+        // The temporary file needs a unique name, because two concurrent backups may have the same target file.
         String unique = Long.toHexString(ThreadLocalRandom.current().nextLong());
         Path unfinished = file.resolveSibling(file.getFileName() + "." + unique + ".new");
         try {
@@ -297,8 +300,8 @@ public final class Operator implements AutoCloseable {
 
     /**
      * Runs a continuous backup with the default options until the thread is interrupted. Unlike {@link #follow(Path,
-     * List, Duration, BackupOptions, FollowListener)}, this method resumes an existing directory even if no member
-     * responds at the start.
+     * List, Duration, BackupOptions, FollowListener)}, this method does not fail if no member responds at the start,
+     * provided that the directory already holds a backup.
      *
      * @param directory the backup directory, which is created if necessary
      * @param members the addresses of some members, as {@code host:port}
@@ -313,16 +316,17 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Runs a continuous backup until the thread is interrupted. The directory receives periodic full backups and the
-     * log between them, so that {@link Restoration} can restore to any slot or time. An existing directory is resumed.
-     * Files older than the oldest backup that you need can be deleted. Once started, the backup survives any outage of
-     * the cluster and reports it as a stall.
+     * Runs a continuous backup until the thread is interrupted. This method writes periodic full backups to the
+     * directory, and also copies the log between the backups. {@link Restoration} can therefore restore to any slot or
+     * time. If the directory already holds backups, copying resumes where it stopped. To free space, choose the oldest
+     * backup that you need and delete the files that are older. Once started, the backup keeps running through any
+     * outage of the cluster, and reports the outage as a stall.
      *
      * @param directory the backup directory; if it does not exist, it is created with access for its owner only
      * @param members the addresses of some members, as {@code host:port}
      * @param backupEvery the interval between full backups
      * @param options the encryption keys, and whether stale backups are acceptable
-     * @param listener receives events and the lag
+     * @param listener receives events, and reports of how far the copy lags
      * @throws IOException if the directory cannot be written, belongs to another cluster, or is in use
      * @throws PaxosException.Unavailable if no member responds at the start, or the first backup fails
      */

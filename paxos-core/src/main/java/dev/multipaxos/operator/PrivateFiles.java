@@ -12,7 +12,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 import java.util.Set;
 
-/** Creates files and directories that only their owner can access, on file systems with POSIX permissions. */
+/**
+ * Creates files and directories that only their owner can access. Access is restricted only on file systems with POSIX
+ * permissions.
+ */
 final class PrivateFiles {
 
     private PrivateFiles() {}
@@ -27,7 +30,10 @@ final class PrivateFiles {
         return directory;
     }
 
-    /** Creates a file for writing. An existing file is deleted first, because it would keep its permissions. */
+    /**
+     * Creates a file for writing. An existing file is deleted first, because overwriting the file would keep its old
+     * permissions.
+     */
     static FileChannel create(Path file) throws IOException {
         Files.deleteIfExists(file);
         return FileChannel.open(

@@ -32,13 +32,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bootstraps a new cluster from the history of another cluster. The source is a backup, or the storage of a surviving
- * member after a majority has been lost permanently. The new cluster gets a new id, so no member of the old cluster can
- * ever join it. It may have different members and addresses.
+ * Bootstraps a new cluster from the history of another cluster. The source is either a backup or, if a majority of the
+ * members has been lost permanently, the data directory of a surviving member. The new cluster gets a new id, so no
+ * member of the old cluster can ever join it. The new cluster may have different members and addresses.
  *
- * <p>Restore a separate storage for each initial member, from the same source and with the same settings. Then start
- * the members as usual, with {@code member(id, membership)} and the same membership and {@code Limits.alpha} as in the
- * restore.
+ * <p>Restore a separate data directory for each initial member. Use the same source and the same settings for all
+ * members. Then start the members as usual with {@code member(id, membership)}. The membership and {@code Limits.alpha}
+ * must be the same as in the restore.
  *
  * <p>Not thread-safe.
  */
@@ -109,8 +109,8 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Visits exactly the slots that were found when the source was opened, even though a directory in use grows and
-     * shrinks.
+     * Visits exactly the slots that were found when the source was opened. If a backup directory is in use, files may
+     * have been added or deleted since then. Added slots are ignored, and missing slots cause an exception.
      */
     private void visit(RestoreSource.Visitor visitor) throws IOException {
         long[] shown = {restoreSource.snapshotSlot()};
@@ -126,8 +126,8 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Opens a backup to restore all of it. The backup is read completely to verify it. In a directory, a corrupt backup
-     * is skipped in favor of an older backup and the log.
+     * Opens a backup to restore all of it. The backup is read completely to verify it. If the newest backup in a
+     * directory is corrupt, an older backup and the log after it are used instead.
      *
      * @param backup a file written by {@link Operator#backUp}, or a directory maintained by {@link Operator#follow}
      * @return the restoration
@@ -211,12 +211,12 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Opens the storage of a surviving member of a cluster that has permanently lost a majority. The values that this
-     * member voted for are treated as chosen, although that cannot be verified. Data that only the lost members had is
-     * lost.
+     * Opens the data directory of a surviving member. Use this method if the cluster has permanently lost a majority of
+     * its members. The values that this member voted for are treated as chosen, although there is no way to verify that
+     * they were chosen. Data that was stored only on the lost members cannot be restored.
      *
-     * @param survivor the storage, which no node may use at the same time; it is opened in the same way as at node
-     *     startup
+     * @param survivor the surviving member's storage. No node may use the storage at the same time. The storage is
+     *     opened in the same way as at node startup
      * @return the restoration
      * @throws IOException if the storage cannot be read or lacks required data
      */
@@ -258,7 +258,8 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Accepts a {@link #shortfall}: {@link #restore} then restores the slots up to {@link #slot}.
+     * Allows an incomplete restore. Even if there is a {@link #shortfall}, {@link #restore} then restores the slots up
+     * to {@link #slot}.
      *
      * @return this
      */
@@ -291,9 +292,9 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Ends all sessions of clients and nodes after the last restored slot, as if they had timed out. The new cluster
-     * then does not remember its responses to those sessions. Use this for a copy that no client of the original
-     * cluster will connect to.
+     * Ends all sessions of clients and nodes, as if the sessions had timed out after the last restored slot. The new
+     * cluster then does not remember the responses that were sent in those sessions. Use this option if the new cluster
+     * is a copy and no client of the original cluster will connect to it.
      *
      * @return this
      */
@@ -314,16 +315,16 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Restores the storage of one initial member of the new cluster.
+     * Restores the data directory of one of the new cluster's initial members.
      *
      * @param node the member's node id
-     * @param membership all initial members, which must be the same for each of them; {@link #oldMembership} returns
-     *     the zones and quorums of the old cluster
-     * @param founding the name of the new cluster, which must be the same for each member and must never be used for
-     *     another restoration
+     * @param membership all initial members. Pass the same membership when restoring each member; {@link
+     *     #oldMembership} returns the zones and quorums of the old cluster
+     * @param founding the name of the new cluster. Pass the same name when restoring each member, and never reuse the
+     *     name for another restoration
      * @param storage an empty storage, which is closed when this method returns
      * @throws IOException if there is a {@link #shortfall}, the storage is not empty, or a read or write fails. After a
-     *     failed read or write, no node can start from the storage and it must be emptied
+     *     failed read or write, no node can start from the storage, and the storage must be emptied
      * @throws PaxosException.InvalidConfiguration if the membership or alpha is invalid, or the node is not a member
      */
     public void restore(int node, Membership membership, String founding, DurableStorage storage) throws IOException {
@@ -375,7 +376,8 @@ public final class Restoration implements AutoCloseable {
             records.append(new Record.ChosenUpTo(end), Ballot.ZERO);
         }
         storage.sync();
-        // A state machine with its own store looks for a snapshot only if the log does not reach back far enough.
+        // Mark the journal as trimmed so that the snapshot is used. A state machine with its own database looks for a
+        // snapshot only if the log does not reach back far enough.
         storage.trim(record.group(), restoreSource.snapshotSlot(), 0, Long.MAX_VALUE);
     }
 
@@ -417,7 +419,7 @@ public final class Restoration implements AutoCloseable {
         return new BufferedInputStream(Objects.requireNonNull(restoreSource.snapshot()), BUFFER_BYTES);
     }
 
-    /** Copies the snapshot. The parts before the sessions describe the old cluster, so they are replaced. */
+    /** Copies the snapshot. The snapshot's header and configurations describe the old cluster, so they are replaced. */
     private void copySnapshot(BootstrapConfig record, DurableStorage storage) throws IOException {
         try (InputStream in = snapshot();
                 SnapshotStore.Writer writer =

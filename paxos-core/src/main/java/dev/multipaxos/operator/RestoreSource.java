@@ -11,7 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source of a restore: the history that a cluster had chosen up to some slot, as a snapshot and the log after it.
+ * The source of a restore. It provides a cluster's chosen history up to some slot, in the form of a snapshot and the
+ * log that follows the snapshot.
  */
 interface RestoreSource extends Closeable {
 
@@ -30,7 +31,10 @@ interface RestoreSource extends Closeable {
     /** {@return whether some slots may count as chosen only because this member voted for them} */
     boolean isRescued();
 
-    /** {@return the last slot of the snapshot; 0 if there is none, and the log begins with the first slot} */
+    /**
+     * {@return the last slot of the snapshot; 0 if there is no snapshot, in which case the log begins with the first
+     * slot}
+     */
     long snapshotSlot();
 
     /** {@return the log time after the last slot of the snapshot} */
@@ -56,7 +60,10 @@ interface RestoreSource extends Closeable {
     /** {@return other warnings for the operator} The result is valid after a call to {@link #log}. */
     List<String> warnings();
 
-    /** {@return a time before which all acknowledged commands are included, unless slots are {@link #missing}} */
+    /**
+     * {@return the time up to which this source is complete} Unless slots are {@link #missing}, the source includes
+     * every command that was acknowledged before this time.
+     */
     default long completeMillis() {
         return 0;
     }

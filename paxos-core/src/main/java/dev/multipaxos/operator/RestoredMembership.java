@@ -11,7 +11,7 @@ import dev.multipaxos.wire.BootstrapConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the membership of the old cluster through the restored slots. */
+/** Tracks the membership of the old cluster by applying the membership changes in the restored slots. */
 final class RestoredMembership implements RestoreSource.Visitor {
     private final BootstrapConfig founding;
     private Register register;
@@ -41,7 +41,8 @@ final class RestoredMembership implements RestoreSource.Visitor {
                 .map(voter -> new Member(voter.node(), "", voter.zone()))
                 .toList();
         Quorums quorums = configuration.quorums();
-        // Explicit majority quorums produce a different bootstrap configuration than unspecified quorums do.
+        // Keep explicitly specified quorums even if they are majorities, because omitting them would produce a
+        // different bootstrap configuration.
         boolean wasNamed = register.version() == 0 && founding.quorumSystem().equals("flexible");
         return wasNamed || !quorums.equals(Quorums.majority(quorums.voters()))
                 ? Membership.of(members).withQuorums(quorums.phase1(), quorums.phase2())

@@ -39,7 +39,8 @@ final class SnapshotCopy {
      * @param member the member's address
      * @param slot a slot that the member has executed and that the snapshot must include
      * @param begunMillis the time at which the backup began
-     * @param isStale false if a quorum has confirmed the slot after that time
+     * @param isStale false if a quorum has confirmed that the log up to {@code slot} includes every command
+     *     acknowledged before the backup began
      */
     record Source(String member, long slot, long begunMillis, boolean isStale) {}
 

@@ -22,9 +22,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A restore source that reads the storage of the best surviving member. The values that the member voted for count as
- * chosen, up to the first slot without a vote. A majority may have voted for the same values, and a client may have
- * received an acknowledgment.
+ * A restore source that reads the data directory of the member that was selected as the best survivor. The values that
+ * the member voted for count as chosen, up to the first slot without a vote. The reason is that a majority may have
+ * voted for the same values, in which case a client may already have received an acknowledgment.
  */
 final class SurvivorSource implements RestoreSource {
     /** The amount of log that is read in one call. */
@@ -41,7 +41,7 @@ final class SurvivorSource implements RestoreSource {
     private final String refusal;
 
     /**
-     * Opens a storage in the same way as node startup does, so the storage must not be in use.
+     * Opens a data directory in the same way as a starting node does, so the directory must not be in use.
      *
      * @throws IOException if the storage cannot be read or lacks required data
      */
@@ -84,8 +84,10 @@ final class SurvivorSource implements RestoreSource {
     }
 
     /**
-     * Returns the snapshot to restore from. An unverified snapshot is used if the log does not reach its slot. Such a
-     * snapshot came from a member that was further ahead, and this member's earlier votes may not have been chosen.
+     * Returns the snapshot to restore from. An unverified snapshot (one that has not been restored successfully yet) is
+     * used if this member's log does not reach the snapshot's slot. Such a snapshot came from a member that was further
+     * ahead. The snapshot is preferred because the values that this member voted for in those slots may not have been
+     * chosen.
      */
     private SnapshotStore.@Nullable Id newest(SnapshotStore snapshots, long needed, Votes votes) throws IOException {
         SnapshotStore.Id counts = snapshots.latest(group);
@@ -109,7 +111,8 @@ final class SurvivorSource implements RestoreSource {
         private SlotRanges slots = SlotRanges.EMPTY;
         private SlotRanges lost = SlotRanges.EMPTY;
         private long chosenUpTo;
-        // An installed snapshot replaced the slots up to here, so their chosen values are unknown.
+        // A snapshot from another member replaced the slots up to this one, so the journal does not show which values
+        // were chosen in them.
         private long installed;
 
         @Override
@@ -213,7 +216,7 @@ final class SurvivorSource implements RestoreSource {
     public void log(Visitor visitor) throws IOException {
         long next = snapshotSlot() + 1;
         while (next <= last) {
-            Map<Long, Value> values = new HashMap<>(); // The last record of each slot wins.
+            Map<Long, Value> values = new HashMap<>(); // If a slot has several records, the last record is used.
             long readTo =
                     Math.min(last, storage.read(group, next, last, READ_BYTES, new DurableStorage.RecordVisitor() {
                         @Override

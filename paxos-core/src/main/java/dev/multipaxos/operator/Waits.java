@@ -54,7 +54,10 @@ final class Waits {
         return new InterruptedIOException("interrupted");
     }
 
-    /** {@return the message of a failed request, without the member's address at its start} */
+    /**
+     * {@return the error message of a failed request} If the message starts with the member's address, the address is
+     * removed.
+     */
     static String reason(String member, Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;

@@ -1,4 +1,6 @@
-/** The delays between retries, shared by the library's modules. Internal to this library. */
+/**
+ * Computes the delays between retries. This package is shared by the library's modules and is internal to the library.
+ */
 @NullMarked
 package dev.multipaxos.retry;
 

@@ -8,26 +8,27 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client side of a session ({@code docs/internals/protocol.md} §10). Tracks whether a session exists, and its
- * pending calls, which are numbered from 1. The pending sequence numbers span at most one window, because members
- * reject commands that are further ahead. After a session is lost, a new one may be opened, and numbering restarts.
+ * The client side of a session ({@code docs/internals/protocol.md} §10). Tracks whether a session exists. It also
+ * tracks the session's pending calls, which are numbered from 1. The pending sequence numbers must lie within a window
+ * of fixed size, because members reject commands that are further ahead. After a session is lost, a new session may be
+ * opened, and numbering restarts.
  *
  * <p>This class contains only the logic that its two users share. A member ({@code PendingProposals}) learns the
- * outcome of a command from its own log, on the apply thread. It cannot know whether a request is waiting in the
- * leader's queue, so it retries a session request with increasing backoff. A remote client ({@code CommandCalls}) has
- * one thread and one connection, on which it is notified of each rejected frame.
+ * outcome of a command from its own log, on the apply thread. The member cannot know whether a request is waiting in
+ * the leader's queue, so it retries a session request with increasing backoff. A remote client ({@code CommandCalls})
+ * has one thread and one connection, on which it is notified of each rejected frame.
  *
- * <p>An instance is owned by one thread, except for methods that state otherwise. The thread that removes a call must
- * complete it.
+ * <p>An instance is owned by one thread, but other threads may call the methods whose documentation allows it. The
+ * thread that removes a call must complete that call.
  *
  * @param <C> the call type
  */
 public final class ClientSession<C extends NumberedCall> {
 
     /**
-     * Holds the calls with sequence numbers from {@code from} on, indexed by sequence modulo the size. Calls are never
-     * moved to a larger ring, because another thread may be removing them concurrently. Earlier calls stay in the
-     * previous ring.
+     * Holds the calls with sequence numbers from {@code from} on, indexed by sequence modulo the size. When a ring is
+     * full, a larger ring is created for new calls. The earlier calls stay in the previous ring, because another thread
+     * may be removing them concurrently.
      */
     private record Ring<C>(
             AtomicReferenceArray<@Nullable C> calls,
@@ -56,8 +57,9 @@ public final class ClientSession<C extends NumberedCall> {
 
     /**
      * Creates an instance without a session.
-     * @param window how far the newest command may be ahead of the oldest pending one; a power of two that matches the
-     *     members' setting
+     *
+     * @param window how far the newest command may be ahead of the oldest pending command; a power of two that matches
+     *     the members' setting
      */
     public ClientSession(int window) {
         this.window = window;
@@ -87,6 +89,7 @@ public final class ClientSession<C extends NumberedCall> {
 
     /**
      * Creates the command that requests a session, or that retries the request.
+     *
      * @param nonces generates the random number that identifies the response. All attempts share one nonce, so that the
      *     response to any of them is accepted
      * @param nowNanos the time at which the command is sent
@@ -102,6 +105,7 @@ public final class ClientSession<C extends NumberedCall> {
 
     /**
      * Handles the response to an {@code OPEN}.
+     *
      * @param asked the nonce of the {@code OPEN}
      * @param opened the id of the new session
      * @return whether this is the first response to this client's request
@@ -135,6 +139,7 @@ public final class ClientSession<C extends NumberedCall> {
 
     /**
      * Marks the session as lost.
+     *
      * @param each receives the session's pending calls, in order
      */
     public void lost(Consumer<? super C> each) {
@@ -168,8 +173,8 @@ public final class ClientSession<C extends NumberedCall> {
     }
 
     /**
-     * {@return the lowest pending sequence number, or the next one if none is pending, as of the last {@link
-     * #raiseFloor}} All lower numbers are acknowledged.
+     * {@return the floor, as last computed by {@link #raiseFloor}} The floor is the lowest pending sequence number, or
+     * the next sequence number if no call is pending. All lower numbers are acknowledged.
      */
     public long floor() {
         return floor;
@@ -187,6 +192,7 @@ public final class ClientSession<C extends NumberedCall> {
     /**
      * Looks up a call. Any thread may call this, but a thread other than the owner must check that the call belongs to
      * the expected session.
+     *
      * @param sequence the call's sequence number
      * @return the pending call; null if there is none
      */

@@ -5,23 +5,23 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Tracks the leaders that were asked for a membership change and may still propose it. A leader keeps working on its
- * latest request for a while, and a later leader may recover its proposal. A withdrawn change is therefore only known
- * to have no effect once each of these leaders has confirmed the withdrawal.
+ * Tracks the leaders that were asked for a membership change and may still propose it. A leader keeps working on a
+ * change for a while after the latest request. If that leader has proposed the change, a later leader may recover the
+ * proposal. A withdrawn change may therefore still take effect until each tracked leader has confirmed the withdrawal.
  *
  * <p>Not thread-safe.
  */
 public final class PendingChangeLeaders {
 
     /**
-     * How long before its deadline a change that is not in the log is withdrawn, so that its outcome is known by the
-     * deadline.
+     * A change that is not yet in the log is withdrawn this long before its deadline, so that its outcome is known by
+     * the deadline.
      */
     private static final long WITHDRAW_NANOS = 500_000_000;
 
     /**
-     * How long to wait for a leader to confirm that it dropped a cancelled change. There may be no leader left to
-     * confirm.
+     * How long to wait for a leader to confirm that it dropped a cancelled change. The wait is limited, because there
+     * may be no leader left that could confirm.
      */
     private static final long CONFIRM_NANOS = 5_000_000_000L;
 
@@ -33,6 +33,7 @@ public final class PendingChangeLeaders {
 
     /**
      * Creates a tracker with no leaders.
+     *
      * @param change the id of the change
      */
     public PendingChangeLeaders(long change) {
@@ -56,10 +57,11 @@ public final class PendingChangeLeaders {
 
     /**
      * Withdraws the change if it was cancelled or its deadline is near.
+     *
      * @param cancelled whether the caller cancelled the change
      * @param leftNanos the time until the deadline
-     * @return whether the change is withdrawn; from then on, the withdrawal must be sent to the leader instead of the
-     *     request
+     * @return whether the change is withdrawn; from then on, the withdrawal must be sent to the leader, and the request
+     *     is no longer sent
      */
     public boolean withdraw(boolean cancelled, long leftNanos) {
         withdrawn |= cancelled || leftNanos <= WITHDRAW_NANOS;
@@ -68,6 +70,7 @@ public final class PendingChangeLeaders {
 
     /**
      * Checks whether the caller can stop waiting for a cancelled change.
+     *
      * @param cancelled whether the caller cancelled the change
      * @param nowNanos the current time
      * @return whether the change is cancelled and either every leader has dropped it or the confirmation has timed out
@@ -100,7 +103,7 @@ public final class PendingChangeLeaders {
     }
 
     /**
-     * Explains why a change that is not in the log has ended.
+     * Explains why a change has ended without reaching the log.
      *
      * @param cancelled true if the change was cancelled, false if its deadline is near
      * @param waited a description of the condition that the change was waiting for

@@ -1,15 +1,15 @@
 package dev.multipaxos.spi;
 
 /**
- * Decides which actions an admitted client may perform. The members, and the application code that runs inside them,
- * may perform every action.
+ * Decides which actions a client may perform after its connection has been accepted. The members, and the application
+ * code that runs inside them, may perform every action.
  *
- * <p>All members should use the same rules, because the leader authorizes commands and membership changes, whereas a
- * query is authorized by the member that serves it.
+ * <p>All members should use the same rules, because different members authorize different requests. The leader
+ * authorizes commands and membership changes, whereas a query is authorized by the member that serves it.
  *
- * <p><b>Threads.</b> The authorizer is called for each frame from a client, concurrently, by the node's threads that
- * apply and validate commands. It must return immediately and use only data in memory. If it throws, the client's
- * request is denied.
+ * <p><b>Threads.</b> The authorizer is called for each frame from a client. The calls come from the node's threads that
+ * apply and validate commands, and may be concurrent. The authorizer must return immediately and use only data in
+ * memory. If it throws, the client's request is denied.
  */
 @FunctionalInterface
 public interface Authorizer {
@@ -21,8 +21,8 @@ public interface Authorizer {
         /** Query the state machine. */
         READ,
         /**
-         * Add, remove and replace members. Every client may read the member list, because it needs the list to find the
-         * leader.
+         * Add, remove and replace members. Every client may read the member list, because clients need the list to find
+         * the leader.
          */
         CHANGE_MEMBERS,
         /**
@@ -35,9 +35,9 @@ public interface Authorizer {
     /**
      * Checks whether a client may perform an action.
      *
-     * @param client the name in the client's certificate. It is {@code node/ID} for a member's certificate, and no
-     *     client certificate can have such a name. It is empty if the client presented no certificate, or if the
-     *     transport does not identify clients
+     * @param client the name in the client's certificate. If the caller presented a member's certificate, the name is
+     *     {@code node/ID}; no client certificate can have such a name. The name is empty if the client presented no
+     *     certificate, or if the transport does not identify clients
      * @param action the requested action
      * @return whether the action is permitted
      */

@@ -6,9 +6,11 @@ import java.util.Objects;
 /**
  * The certificates that a transport needs for new connections, as {@link Transport#certificateStatus} reports them.
  *
- * @param certificates the transport's own certificate, its intermediates, and the trusted authority that issued them
- * @param problem the reason why the certificate files currently cannot be loaded, with the file name; empty if they
- *     can. The transport keeps using the certificates that it loaded earlier, but a restart would fail
+ * @param certificates the transport's own certificate, its intermediate certificates, and the trusted authority that
+ *     issued them
+ * @param problem the reason why the certificate files currently cannot be loaded, including the file name; empty if the
+ *     files can be loaded. While there is a problem, the transport keeps using the certificates that it loaded earlier,
+ *     but a restart would fail
  */
 public record CertificateStatus(List<Certificate> certificates, String problem) {
 

@@ -1,11 +1,12 @@
 package dev.multipaxos.spi;
 
 /**
- * The free space of a storage.
+ * The free space on the disk that a {@link DurableStorage} uses.
+ *
  * @param level how the free space affects the node
  * @param usableBytes how many bytes this process can still write; {@link Long#MAX_VALUE} if unlimited or unknown
- * @param reason a human-readable explanation of why the level is not {@link Level#PLENTY}, with the deciding numbers
- *     and the setting that they come from; empty if there is none
+ * @param reason a human-readable explanation of why the level is not {@link Level#PLENTY}, including the numbers that
+ *     determined the level and the setting that they come from; empty if there is no explanation
  */
 public record DiskSpace(Level level, long usableBytes, String reason) {
 
@@ -17,7 +18,8 @@ public record DiskSpace(Level level, long usableBytes, String reason) {
         LOW,
         /**
          * The remaining space is reserved for promises and snapshots. The node accepts no values and does not lead
-         * until space is freed. It continues to promise, to respond, and to cast votes that store nothing.
+         * until space is freed. The node still makes promises and responds to messages. It also still casts any vote
+         * that requires no write to the disk.
          */
         FULL
     }
@@ -27,6 +29,7 @@ public record DiskSpace(Level level, long usableBytes, String reason) {
 
     /**
      * Creates an instance without a reason.
+     *
      * @param level how the free space affects the node
      * @param usableBytes how many bytes this process can still write
      */

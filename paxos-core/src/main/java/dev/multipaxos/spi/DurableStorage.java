@@ -6,18 +6,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable storage of a node or host: one ordered journal (write-ahead log) for all its groups, and their snapshots.
+ * The durable storage of a node or host. It holds one ordered journal (write-ahead log), which all groups of the node
+ * or host share. It also holds the snapshots of those groups.
  *
- * <p>Writing has two steps, as sending has in {@link Transport}: {@link #append} adds records, and {@link #sync} makes
- * them durable. The node acknowledges a record only after a {@code sync} that began after its {@code append} has
- * returned.
+ * <p>Writing has two steps, like sending in {@link Transport}: {@link #append} adds records, and {@link #sync} makes
+ * them durable. The node acknowledges a record only when it has appended the record, has then called {@code sync}, and
+ * that call has returned.
  *
  * <p><b>Threads.</b> One thread first calls {@link #foundingRecord}, {@link #open}, {@link #replay} and possibly {@link
  * #foundAnew}, once each and in this order. After that, calls of {@link #append}, {@link #sync}, {@link #idle} and
- * {@link #trim} never overlap, each happens-before the next, and the calling thread is not interrupted. It is always
- * the same thread, or one of two if {@link #takesTwoThreads} returns true or the node was built with {@code
- * forceOnLoop}. Another thread calls {@link #read} concurrently. {@link #close} is called after all these threads have
- * stopped.
+ * {@link #trim} never overlap. Each of these calls happens-before the next, and the calling thread is not interrupted.
+ * Normally a single thread makes all these calls. Two threads may take turns if {@link #takesTwoThreads} returns true
+ * or the node was built with {@code forceOnLoop}. Another thread calls {@link #read} concurrently. {@link #close} is
+ * called after all these threads have stopped.
  *
  * <p><b>Errors.</b> After an exception from {@link #append}, {@link #sync}, {@link #idle} or {@link #trim} the storage
  * has <i>failed</i>: every later call of these methods throws the same exception, and no further record may be reported
@@ -28,10 +29,10 @@ public interface DurableStorage extends AutoCloseable {
     /**
      * The identity of an opened storage.
      *
-     * @param storageId a random number, not 0, chosen when the storage was formatted; peers recognize a lost disk by
-     *     its new id
+     * @param storageId a random number other than 0, chosen when the storage was formatted. If a node loses its disk,
+     *     peers notice that the node has a new storage id
      * @param bootCount how often the storage has been opened, including this time
-     * @param formatted whether this call has formatted an empty storage
+     * @param formatted whether this call of {@code open} has formatted an empty storage
      */
     record Identity(long storageId, long bootCount, boolean formatted) {}
 
@@ -45,8 +46,9 @@ public interface DurableStorage extends AutoCloseable {
          * @param kind the value passed to {@link DurableStorage#append}
          * @param slotFrom the value passed to {@link DurableStorage#append}
          * @param slotTo the value passed to {@link DurableStorage#append}
-         * @param body the head followed by the body; the visitor may retain it
-         * @throws IOException if the visitor cannot decode the record; the storage propagates it
+         * @param body the {@code head} and {@code body} that were passed to {@link DurableStorage#append},
+         *     concatenated; the visitor may retain these bytes
+         * @throws IOException if the visitor cannot decode the record; the storage propagates the exception
          */
         void record(int group, int kind, long slotFrom, long slotTo, Bytes body) throws IOException;
 
@@ -55,11 +57,11 @@ public interface DurableStorage extends AutoCloseable {
          * range of slots that they may have touched is known. The default implementation throws.
          *
          * @param group the group whose records may be lost
-         * @param slotFrom the first slot that they may have touched; 0 if they touched none
-         * @param slotTo the last slot that they may have touched; 0 if they touched none
-         * @param promisedRound the round of the ballot that the group had promised after them
+         * @param slotFrom the first slot that the lost records may have touched; 0 if they touched no slot
+         * @param slotTo the last slot that the lost records may have touched; 0 if they touched no slot
+         * @param promisedRound the round of the ballot that the group had promised after the lost records
          * @param promisedNode the node of that ballot
-         * @throws IOException if the visitor cannot continue without the records; the storage propagates it
+         * @throws IOException if the visitor cannot continue without the records; the storage propagates the exception
          */
         default void damaged(int group, long slotFrom, long slotTo, long promisedRound, int promisedNode)
                 throws IOException {
@@ -71,17 +73,18 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Receives reports of corruption that the storage finds in the background. It is called on a thread of the storage,
-     * possibly repeatedly for the same corruption. It must return quickly and must not call the storage.
+     * Receives reports of corruption that the storage finds in the background. The listener is called on a thread of
+     * the storage, and may be called repeatedly for the same corruption. The listener must return quickly and must not
+     * call the storage.
      */
     interface DamageListener {
         /**
-         * Reports that a part of the journal is corrupt. The repair is a snapshot of each group, followed by a trim up
-         * to the position.
+         * Reports that a part of the journal is corrupt. To repair the corruption, each group takes a snapshot, and
+         * then the journal is trimmed up to {@code upTo}.
          *
          * @param where the file and offset, for an operator
-         * @param upTo the journal position after the corrupt part; the corruption remains while any data before it is
-         *     kept
+         * @param upTo the journal position after the corrupt part; the corruption remains as long as any data before
+         *     this position is kept
          */
         void journalDamaged(String where, long upTo);
 
@@ -100,8 +103,8 @@ public interface DurableStorage extends AutoCloseable {
      * the storage's directory.
      *
      * @return the bootstrap configuration; empty if the storage is empty. The default is null, which means that the
-     *     storage cannot report it; a mistake in the bootstrap configuration can then be corrected only on empty
-     *     storages
+     *     storage cannot report the configuration. A mistake in the bootstrap configuration can then be corrected only
+     *     by starting again with empty storages
      * @throws StorageException if the record cannot be read
      */
     default @Nullable Bytes foundingRecord() throws StorageException {
@@ -111,8 +114,8 @@ public interface DurableStorage extends AutoCloseable {
     /**
      * Returns the node that the storage belongs to. It is called under the same conditions as {@link #foundingRecord}.
      *
-     * @return the node's id; 0 if the storage is empty. The default is also 0; a joining node must then be given its id
-     *     at each start
+     * @return the node's id; 0 if the storage is empty. The default implementation always returns 0, so a joining node
+     *     must then be given its id at each start
      * @throws StorageException if the id cannot be read
      */
     default int node() throws StorageException {
@@ -123,8 +126,8 @@ public interface DurableStorage extends AutoCloseable {
      * Locks the storage for this process and verifies its owner. An empty storage is formatted for this node.
      *
      * <p>If this method throws, including an unchecked exception or an error, it must release everything that it has
-     * acquired, because {@link #close} is not called. If the storage was already open, through this object or another,
-     * that use must continue unaffected.
+     * acquired, because {@link #close} is not called. If the storage was already open, through this object or another
+     * object, the failed call must not affect the existing user.
      *
      * @param node the node that opens the storage
      * @param foundingRecord the opaque bootstrap configuration, which is compared byte by byte
@@ -135,22 +138,23 @@ public interface DurableStorage extends AutoCloseable {
     Identity open(int node, Bytes foundingRecord) throws StorageException;
 
     /**
-     * Reads all records that may be durable, oldest first, and truncates a torn tail. All visited records are durable
-     * when the method returns.
+     * Reads all records that may be durable, oldest first, and removes a torn tail (partly written records that a crash
+     * has left at the end of the journal). All visited records are durable when the method returns.
      *
      * @param visitor receives the records
-     * @throws StorageException for any other problem; the message names the file and the offset
+     * @throws StorageException for any problem other than a torn tail or lost records that the visitor accepts; the
+     *     message specifies the file and the offset
      */
     void replay(RecordVisitor visitor) throws StorageException;
 
     /**
      * Replaces the bootstrap configuration, with effect from the next {@link #open}. The storage id and the records
-     * remain. The method is called only if {@link #foundingRecord} is supported, after {@link #replay}, and never once
-     * the node has voted with this storage.
+     * remain. The method is called only if {@link #foundingRecord} is supported, and only after {@link #replay}. It is
+     * never called after the node has voted with this storage.
      *
      * @param foundingRecord the corrected bootstrap configuration
      * @throws StorageException if the configuration could not be made durable; a crash leaves either the old or the new
-     *     one
+     *     configuration
      */
     default void foundAnew(Bytes foundingRecord) throws StorageException {
         throw new UnsupportedOperationException(
@@ -158,15 +162,15 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Stores the requirements that a node must meet to open this storage, replacing the previous ones. The node reads
-     * them before any record. Afterwards, versions of the storage implementation that do not support requirements must
-     * refuse to open the storage. The method is called rarely, under the same rules as {@link #append}. The default
-     * implementation does not store the requirements, so a node detects records that it cannot read only when it
-     * reaches them.
+     * Stores the requirements that a node must meet to open this storage, replacing the previous requirements. At
+     * startup, the node reads the requirements before it reads any record. Once requirements are stored, any version of
+     * the storage implementation that does not support requirements must refuse to open the storage. The method is
+     * called rarely, under the same rules as {@link #append}. The default implementation does not store the
+     * requirements, so a node discovers an unsupported record only when replay reaches that record.
      *
      * @param few the encoded requirements, a few opaque bytes
-     * @throws StorageException if they could not be made durable; the storage has then failed, and a crash leaves
-     *     either the old or the new bytes
+     * @throws StorageException if the requirements could not be made durable; the storage has then failed, and a crash
+     *     leaves either the old or the new bytes
      */
     default void require(Bytes few) throws StorageException {}
 
@@ -174,16 +178,16 @@ public interface DurableStorage extends AutoCloseable {
      * {@return the bytes last passed to {@link #require}; empty if there were none, or if the storage does not keep
      * them} Called after {@link #open}.
      *
-     * @throws StorageException if they cannot be read
+     * @throws StorageException if the bytes cannot be read
      */
     default Bytes required() throws StorageException {
         return Bytes.EMPTY;
     }
 
     /**
-     * Returns whether the write methods are callable from two threads. If so, the protocol thread may also write while
-     * it is idle, which lowers latency under light load. The default is false, so that one thread makes all calls of
-     * {@link #append}, {@link #sync}, {@link #idle} and {@link #trim}.
+     * Returns whether the write methods are callable from two threads. If so, the thread that runs the protocol may
+     * also write when it has no other work, which lowers latency under light load. The default is false, so that one
+     * thread makes all calls of {@link #append}, {@link #sync}, {@link #idle} and {@link #trim}.
      *
      * @return whether two threads may call these methods, never concurrently
      */
@@ -192,14 +196,14 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Appends a record after all earlier ones. The record is not durable yet, and may stay in memory until {@link
+     * Appends a record after all earlier records. The record is not durable yet, and may stay in memory until {@link
      * #sync}.
      *
      * @param group the group, positive
      * @param kind the opaque kind of the record, from 1 to 255
      * @param slotFrom the first slot that the record touches; 0 if it touches none
      * @param slotTo the last slot that the record touches; 0 if it touches none
-     * @param promisedRound the round of the group's promised ballot, including this record
+     * @param promisedRound the round of the group's promised ballot, including any promise that this record makes
      * @param promisedNode the node of that ballot
      * @param head the opaque first part of the record
      * @param body the opaque second part; it is shared with network frames and is not copied before it is written
@@ -224,22 +228,25 @@ public interface DurableStorage extends AutoCloseable {
     void sync() throws StorageException;
 
     /**
-     * Performs maintenance while no record is appended. The first call comes after about 50 ms, so that the storage can
-     * write a mark after the last batch, which distinguishes corruption of that batch from a torn tail. Further calls
-     * come about once a second, so that it can check for free space. The method must be cheap when there is no work.
+     * Performs maintenance while no records are being appended. The first call comes about 50 ms after the last write,
+     * so that the storage can write a marker after the last batch of records. The marker later distinguishes corruption
+     * of that batch from a write that a crash interrupted. Further calls come about once a second, so that the storage
+     * can check for free space. The method must be cheap when there is no work.
      *
      * @throws StorageException if that failed; the storage has then failed permanently
      */
     void idle() throws StorageException;
 
     /**
-     * {@return the logical end of the durable journal, in bytes} It never decreases, even after trimming or copying.
+     * {@return the logical end of the durable journal, in bytes} This position never decreases, even after trimming or
+     * copying.
      */
     long durablePosition();
 
     /**
      * Reads the durable records that touch a range of slots, oldest first. For each slot it visits at least the latest
-     * record. Corruption is reported at its position, with the slots that may be missing and a ballot of 0.
+     * record. If records are corrupt, {@link RecordVisitor#damaged} is called in their place, with the slots that may
+     * be missing and a ballot of 0.
      *
      * @param group the group
      * @param slotFrom the first requested slot
@@ -253,39 +260,41 @@ public interface DurableStorage extends AutoCloseable {
     long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor) throws StorageException;
 
     /**
-     * Deletes a group's obsolete records: those that touch only slots up to {@code upTo}, and those that touch no slot
-     * and lie before {@code restatedFrom}. Whole segments are deleted in the background, and the last {@code keepBytes}
-     * of the journal are always kept. All appended records, and the new value of {@link #trimmedUpTo}, are durable
-     * before anything is deleted. The method is called under the same rules as {@link #append}. It waits for one small
-     * file to be written, not for the deletion.
+     * Deletes a group's obsolete records. A record is obsolete if it touches only slots up to {@code upTo}. A record
+     * that touches no slot is obsolete if it lies before {@code restatedFrom}. Whole segments are deleted in the
+     * background, and the last {@code keepBytes} of the journal are always kept. All appended records, and the new
+     * value of {@link #trimmedUpTo}, are durable before anything is deleted. The method is called under the same rules
+     * as {@link #append}. It waits until one small file has been written, but does not wait for the deletion.
      *
      * @param group the group
-     * @param upTo the last slot that a durable snapshot, or the state machine's own store, covers. A value lower than
-     *     the previous one counts as the previous one
-     * @param restatedFrom a durable position after which the group's records that touch no slot have been appended
-     *     again
-     * @param keepBytes the minimum size of the journal that is kept for lagging members; with several groups, the
-     *     largest of their latest values since {@link #open} applies
+     * @param upTo the last slot that a durable snapshot, or the state machine's own store, covers. If the value is
+     *     lower than in an earlier call, the earlier value applies
+     * @param restatedFrom a durable journal position. New copies of all the group's records that touch no slot lie
+     *     after this position
+     * @param keepBytes the minimum size of the journal that is kept for lagging members. With several groups, the
+     *     storage remembers the latest value that each group has passed since {@link #open}, and the largest of these
+     *     values applies
      * @throws StorageException if that failed; the storage has then failed permanently. A file that cannot be deleted
-     *     is not a failure, and the next start retries it
+     *     is not a failure, and the next start tries again to delete it
      * @throws IllegalArgumentException if a number is negative, or {@code restatedFrom} is not durable
      */
     void trim(int group, long upTo, long restatedFrom, long keepBytes) throws StorageException;
 
     /**
-     * The obsolete records of one group among many.
+     * Specifies the obsolete records of one group, for {@link DurableStorage#trimGroups}.
      *
      * @param group the group, positive
      * @param upTo as in {@link DurableStorage#trim}; {@link #GONE} if the group has left permanently
      * @param restatedFrom as in {@link DurableStorage#trim}
-     * @param copiedFrom a durable position after which all records that the group needs, including its slots, have been
-     *     appended again; 0 if there is none. It need not survive a restart
+     * @param copiedFrom a durable journal position; 0 if there is none. New copies of all records that the group needs,
+     *     including the records of its slots, lie after this position. The storage need not remember the position
+     *     across a restart
      */
     record GroupTrim(int group, long upTo, long restatedFrom, long copiedFrom) {
 
         /**
-         * The value of {@code upTo} for a group that has left. {@link DurableStorage#trimmedUpTo} returns it while any
-         * record of the group remains.
+         * The value of {@code upTo} for a group that has left. {@link DurableStorage#trimmedUpTo} returns this value as
+         * long as any record of the group remains.
          */
         public static final long GONE = Long.MAX_VALUE;
     }
@@ -296,7 +305,7 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Trims many groups like {@link #trim}, at the cost of one call.
+     * Trims many groups like {@link #trim}, but costs only as much as one call of that method.
      *
      * @param trims the obsolete records of each group
      * @param keepBytes the minimum size of the journal that is kept; it replaces the earlier values of all groups
@@ -316,34 +325,35 @@ public interface DurableStorage extends AutoCloseable {
     long trimmedUpTo(int group);
 
     /**
-     * {@return the free space at the last check} The storage checks in {@link #replay}, in {@link #idle}, and before it
-     * allocates space. This method is cheap, and any thread may call it after {@link #replay}.
+     * {@return the free space at the last check} The storage checks the free space in {@link #replay}, in {@link
+     * #idle}, and before it allocates space. This method is cheap, and any thread may call it after {@link #replay}.
      */
     default DiskSpace space() {
         return DiskSpace.PLENTY;
     }
 
     /**
-     * {@return about how many bytes can still be appended without using space that is set aside for emergencies;
-     * {@link Long#MAX_VALUE} if that is unknown} While the disk is {@link DiskSpace#isFull full}, a host postpones the
-     * compaction of its journal unless the next step fits. Called on the thread that appends, after {@link #replay}.
+     * {@return about how many bytes can still be appended without using space that is set aside for emergencies; {@link
+     * Long#MAX_VALUE} if that is unknown} While the disk is {@link DiskSpace#isFull full}, a host postpones the
+     * compaction of its journal unless the next step of the compaction fits in this many bytes. Called on the thread
+     * that appends, after {@link #replay}.
      */
     default long appendableBytes() {
         return Long.MAX_VALUE;
     }
 
     /**
-     * {@return whether {@link #replay} read the end of the journal with direct I/O, bypassing the page cache} The page
-     * cache may still hold data that a failed write did not persist, so the node shows this value in its status. This
-     * method is cheap, and any thread may call it after {@link #replay}.
+     * {@return whether {@link #replay} read the end of the journal with direct I/O, bypassing the page cache} Without
+     * direct I/O, replay may read data from the page cache that a failed write did not persist. The node therefore
+     * shows this value in its status. This method is cheap, and any thread may call it after {@link #replay}.
      */
     default boolean readsPastCache() {
         return true;
     }
 
     /**
-     * Reports which keys the files need, and whether those keys would be available after a restart. Any thread may call
-     * this method, and may do so frequently. It uses only data in memory and does not block.
+     * Reports which encryption keys the files need, and whether those keys would be available after a restart. Any
+     * thread may call this method, and may do so frequently. It uses only data in memory and does not block.
      *
      * @return the status; the default is {@link EncryptionStatus#NONE}
      */
@@ -372,9 +382,9 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Replaces each snapshot that is not encrypted with the current key with a re-encrypted copy that has the same id.
-     * The method may block, and is called under the same rules as {@link #reloadKeys}. The default implementation has
-     * no effect.
+     * Re-encrypts each snapshot that does not use the current key. The re-encrypted copy replaces the original and has
+     * the same id. The method may block, and is called under the same rules as {@link #reloadKeys}. The default
+     * implementation has no effect.
      *
      * @throws StorageException if a snapshot could not be copied; the original remains, and the storage keeps working
      */

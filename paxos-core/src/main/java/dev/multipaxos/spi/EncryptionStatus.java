@@ -8,10 +8,10 @@ import java.util.Objects;
  *
  * @param currentKey the id of the key for new files; empty if new files are not encrypted
  * @param unencryptedFiles the number of files that hold data in clear text although there is a current key
- * @param oldKeyFiles the number of files that need a key other than the current one
+ * @param oldKeyFiles the number of files that need a key other than the current key
  * @param neededKeys the ids of the keys that the existing files need, in ascending order
- * @param problem the reason why a required key would be unavailable after a restart, with the key's id or the key file;
- *     empty if all keys are available
+ * @param problem the reason why a required key would be unavailable after a restart, including the key's id or the name
+ *     of the key file; empty if all keys are available
  */
 public record EncryptionStatus(
         String currentKey, int unencryptedFiles, int oldKeyFiles, List<String> neededKeys, String problem) {
@@ -27,8 +27,8 @@ public record EncryptionStatus(
     }
 
     /**
-     * {@return whether old keys may be removed} This is the case when every file uses the current key or, if there is
-     * no current key, when no file is encrypted.
+     * {@return whether old keys may be removed} They may be removed when every file uses the current key. If there is
+     * no current key, they may be removed when no file is encrypted.
      */
     public boolean isRotationFinished() {
         return unencryptedFiles == 0 && oldKeyFiles == 0;

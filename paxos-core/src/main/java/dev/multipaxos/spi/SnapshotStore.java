@@ -20,6 +20,7 @@ public interface SnapshotStore {
     /**
      * Identifies a snapshot. Members may serialize the same state differently, so a partial transfer can only be
      * resumed from a snapshot with the same id.
+     *
      * @param group the group
      * @param slot the last slot whose effects the snapshot includes
      * @param bytes the size in bytes
@@ -31,6 +32,7 @@ public interface SnapshotStore {
     interface Writer extends Closeable {
         /**
          * Appends bytes to the snapshot.
+         *
          * @param source the array that contains the bytes
          * @param offset the index of the first byte
          * @param length the number of bytes
@@ -43,8 +45,9 @@ public interface SnapshotStore {
 
         /**
          * Makes the snapshot durable: first the file, then its name. Afterwards {@link SnapshotStore#latest} returns
-         * this snapshot unless a later one exists. Older snapshots of the group are deleted as soon as they have no
-         * readers.
+         * this snapshot unless a later snapshot exists. Older snapshots of the group are deleted as soon as they have
+         * no readers.
+         *
          * @return the id of the snapshot
          * @throws StorageException if the commit failed, in which case the snapshot does not exist
          */
@@ -62,6 +65,7 @@ public interface SnapshotStore {
 
         /**
          * Reads bytes and verifies their checksums.
+         *
          * @param offset the offset of the first byte
          * @param maxBytes the maximum number of bytes; fewer are returned only at the end of the snapshot
          * @return the bytes; empty at the end of the snapshot
@@ -77,6 +81,7 @@ public interface SnapshotStore {
 
     /**
      * Starts writing a snapshot.
+     *
      * @param group the group
      * @param slot the last slot whose effects the snapshot includes
      * @return the writer for the snapshot
@@ -85,11 +90,12 @@ public interface SnapshotStore {
     Writer create(int group, long slot) throws StorageException;
 
     /**
-     * Starts writing a snapshot that is unverified ("on trial") once committed. Until {@link #settle} promotes it,
-     * {@link #latest} does not return it and the previous snapshot is retained. Only the newest snapshot of a group can
-     * be unverified.
+     * Starts writing a snapshot that will be unverified ("on trial") when it is committed. An unverified snapshot has
+     * not been restored successfully yet. Until {@link #settle} promotes the snapshot, {@link #latest} does not return
+     * it, and the previous snapshot is retained. Only the newest snapshot of a group can be unverified.
      * <p>The default implementation does not support verification and creates a snapshot that takes effect immediately.
      * With such a store, there is no fallback if {@code restore} cannot read the snapshot.
+     *
      * @param group the group
      * @param slot the last slot whose effects the snapshot includes
      * @return the writer for the snapshot
@@ -101,9 +107,10 @@ public interface SnapshotStore {
 
     /**
      * Finds the unverified snapshot of a group. May block on disk I/O.
+     *
      * @param group the group
-     * @return the id; null if no unverified snapshot is newer than the verified ones, or if it is corrupt or currently
-     *     unreadable
+     * @return the id; null if no unverified snapshot is newer than the verified snapshots, or if the unverified
+     *     snapshot is corrupt or currently unreadable
      * @throws StorageException if the store is closed
      */
     default @Nullable Id onTrial(int group) throws StorageException {
@@ -111,8 +118,9 @@ public interface SnapshotStore {
     }
 
     /**
-     * Promotes an unverified snapshot to a regular one. Requires no free disk space. Has no effect on a snapshot that
-     * is already a regular one.
+     * Promotes an unverified snapshot to a verified snapshot. Requires no free disk space. Has no effect on a snapshot
+     * that is already verified.
+     *
      * @param id the snapshot
      * @throws StorageException if the snapshot does not exist or the promotion could not be made durable; the call may
      *     be retried
@@ -122,18 +130,21 @@ public interface SnapshotStore {
     /**
      * Discards an unverified snapshot, so that it is never passed to {@code restore} again. Requires no free disk
      * space.
+     *
      * @param id the snapshot
-     * @param failed true if {@code restore} failed on the snapshot, false if it left part of the snapshot unread
-     * @return false if the snapshot is not unverified, in which case nothing changes
+     * @param failed true if {@code restore} failed on the snapshot, false if {@code restore} left part of the snapshot
+     *     unread
+     * @return false if the id does not refer to an unverified snapshot, in which case nothing changes
      * @throws StorageException if the change could not be made durable; the snapshot may then be either unverified or
-     *     dismissed, and a later start may find it in either state
+     *     discarded, and a later start may find it in either state
      */
     default boolean dismiss(Id id, boolean failed) throws StorageException {
         return false;
     }
 
     /**
-     * {@return whether a snapshot newer than all verified snapshots was dismissed}
+     * {@return whether {@link #dismiss} has discarded a snapshot that is newer than all verified snapshots}
+     *
      * @param group the group
      */
     default boolean hasDismissed(int group) {
@@ -142,6 +153,7 @@ public interface SnapshotStore {
 
     /**
      * {@return whether {@code restore} failed on a snapshot newer than all verified snapshots}
+     *
      * @param group the group
      */
     default boolean hasFailed(int group) {
@@ -152,6 +164,7 @@ public interface SnapshotStore {
      * Finds the newest snapshot whose name, header and size are intact. The contents are checked as they are read, and
      * a snapshot that was found to be corrupt no longer counts as intact. A snapshot whose last read failed is skipped
      * until {@link #readAgain} has read it. May block on disk I/O.
+     *
      * @param group the group
      * @return the id; null if there is no snapshot
      * @throws StorageException with {@link StorageException.Code#DAMAGED} if snapshots exist but none is intact; with
@@ -165,8 +178,9 @@ public interface SnapshotStore {
     /**
      * Retries the snapshots that {@link #latest} skips only because a read failed. A failed read does not imply that
      * the data on disk is corrupt. May block on disk I/O.
+     *
      * @param group the group
-     * @return the newest such snapshot whose failed read now succeeds; null if there is none to retry
+     * @return the newest of these snapshots that can now be read; null if there is none to retry
      * @throws StorageException with {@link StorageException.Code#IO_FAILED} if there is such a snapshot and it still
      *     cannot be read
      */
@@ -175,6 +189,7 @@ public interface SnapshotStore {
 
     /**
      * Opens a snapshot for reading. May block on disk I/O.
+     *
      * @param id the snapshot
      * @return the reader; null if the snapshot no longer exists, was found to be corrupt, or must be retried with
      *     {@link #readAgain} first
@@ -185,7 +200,8 @@ public interface SnapshotStore {
 
     /**
      * Reads an entire snapshot and checks its size and checksum against its id. Every snapshot is checked this way
-     * before it is restored, so that a state machine never receives a partial one.
+     * before it is restored, so that a state machine never receives a partial snapshot.
+     *
      * @param reader the snapshot
      * @throws StorageException with {@link StorageException.Code#DAMAGED} if the snapshot is corrupt
      */
@@ -211,6 +227,7 @@ public interface SnapshotStore {
     /**
      * Deletes all snapshots of a group that has left a {@code PaxosHost}. An open snapshot is deleted when its last
      * reader closes. A crash may leave some snapshots undeleted. The default implementation deletes nothing.
+     *
      * @param group the group, for which no more snapshots are written
      * @throws StorageException if the store is closed
      */

@@ -3,7 +3,7 @@ package dev.multipaxos.spi;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Signals a storage failure. The message names the file, the problem and the remedy. */
+/** Signals a storage failure. The message states the file, the problem and the remedy. */
 public class StorageException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -19,7 +19,10 @@ public class StorageException extends IOException {
         MISSING_FILE,
         /** Data that was marked as durable is corrupt. */
         DAMAGED,
-        /** A write or fsync failed. The state of the data after the last durable mark is unknown until a restart. */
+        /**
+         * A read, write or fsync failed. After a failed write or fsync, the state of any data that was not yet marked
+         * as durable is unknown until a restart.
+         */
         IO_FAILED
     }
 
@@ -27,8 +30,9 @@ public class StorageException extends IOException {
 
     /**
      * Creates an exception.
+     *
      * @param code the kind of failure
-     * @param message names the file, the problem and the remedy
+     * @param message states the file, the problem and the remedy
      * @param cause the error from the operating system, if any
      */
     public StorageException(Code code, String message, @Nullable Throwable cause) {

@@ -6,23 +6,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Carries frames between the nodes of a cluster, and between nodes and clients. A frame is delivered complete,
- * unchanged and at most once. Frames may be lost, but those on one connection keep their order.
+ * unchanged and at most once. Frames may be lost, but the frames on one connection keep their order.
  *
- * <p>Sending has two steps, as writing has in {@link DurableStorage}: {@link #send} queues frames, and {@link #flush}
+ * <p>Sending has two steps, like writing in {@link DurableStorage}: {@link #send} queues frames, and {@link #flush}
  * sends all queued frames.
  *
  * <p>The handshake is opaque to the transport. The first frame in each direction is a <i>hello</i>, which the {@link
  * Receiver} creates and validates. The transport enforces the handshake timeout, and delivers no other frame until both
  * sides are admitted.
  *
- * <p>Large frames that can wait, such as parts of snapshots, are sent as <i>bulk</i>. They have their own queue and
- * must not delay other frames to the same node, for example because they use a separate connection. Bulk frames keep
- * their order among themselves.
+ * <p>Large frames that can wait, such as parts of snapshots, are sent as <i>bulk</i>. Bulk frames have their own queue
+ * and must not delay other frames to the same node. A transport can achieve this with a separate connection, for
+ * example. Bulk frames keep their order among themselves.
  *
- * <p><b>Threads.</b> One thread calls {@link #send}, {@link #sendToClient} and {@link #flush}, and one thread, possibly
- * another, calls {@link #sendBulk}. None of these methods blocks. If a queue is full, a frame to a node is dropped, and
- * the connection to a client is closed. The transport's threads call the receiver, one at a time for each connection;
- * the receiver never blocks.
+ * <p><b>Threads.</b> One thread calls {@link #send}, {@link #sendToClient} and {@link #flush}, and one thread calls
+ * {@link #sendBulk}. These may be different threads. None of these methods blocks. If the queue for a node is full, the
+ * frame is dropped. If the queue for a client is full, the client's connection is closed. The transport's threads call
+ * the receiver, and the calls for one connection never overlap. The receiver never blocks.
  */
 public interface Transport extends AutoCloseable {
 
@@ -40,7 +40,7 @@ public interface Transport extends AutoCloseable {
          * Validates the first frame of the other side.
          *
          * @param dialled the peer of an outbound connection, or 0 for an inbound connection
-         * @param remote the remote address, for messages
+         * @param remote the remote address, for use in log and error messages
          * @param hello the other side's hello
          * @return whether the connection is admitted
          */
@@ -72,8 +72,9 @@ public interface Transport extends AutoCloseable {
         void onClient(long connection, Bytes frame);
 
         /**
-         * Receives a frame from an admitted client whose identity or permissions the transport knows. A transport that
-         * knows neither calls {@link #onClient(long, Bytes)}, and its clients have all permissions.
+         * Receives a frame from an admitted client whose identity or permissions the transport knows. If a transport
+         * knows neither the identity nor the permissions, it calls {@link #onClient(long, Bytes)} instead, and its
+         * clients have all permissions.
          *
          * <p>The default implementation calls {@link #onClient(long, Bytes)}.
          *
@@ -114,10 +115,10 @@ public interface Transport extends AutoCloseable {
      * The result of validating a hello.
      *
      * @param node the node on the other side; 0 for a client
-     * @param refusal null if the connection is admitted. Otherwise a human-readable reason, which is logged, and sent
-     *     to the other side for its log before the connection is closed
+     * @param refusal null if the connection is admitted. Otherwise a human-readable reason. The reason is logged, and
+     *     is sent to the other side before the connection is closed, so that the other side can log it too
      * @param answer for a refusal, a frame that the other side's {@link Receiver#onHello} receives in place of a hello;
-     *     empty if the reason suffices. It is delivered only if the other side opened the connection
+     *     empty if the reason suffices. The frame is delivered only if the other side opened the connection
      */
     record Verdict(int node, @Nullable String refusal, Bytes answer) {
 
@@ -151,7 +152,7 @@ public interface Transport extends AutoCloseable {
         }
 
         /**
-         * Adds a frame for the other side's receiver to a refusal.
+         * Attaches a frame to a refusal. The frame is delivered to the other side's receiver.
          *
          * @param hello the frame that is sent in place of a hello
          * @return a copy of this verdict with the frame
@@ -162,10 +163,10 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Checks that this transport can run in this process. The node calls it before it touches its storage, so that a
-     * missing or incompatible library leaves no files. The default implementation does nothing.
+     * Checks that this transport can run in this process. The node calls this method before accessing its storage, so
+     * that no files are created if a library is missing or incompatible. The default implementation does nothing.
      *
-     * @throws IOException if the transport cannot run; the message names what is missing, and gives advice
+     * @throws IOException if the transport cannot run; the message identifies the missing component, and gives advice
      */
     default void check() throws IOException {}
 
@@ -173,23 +174,24 @@ public interface Transport extends AutoCloseable {
      * Binds the port and starts listening. No outbound connection is opened yet.
      *
      * <p>If this method throws, including an unchecked exception or an error, it must release everything that it has
-     * acquired, because {@link #close} is not called. If the transport was already started, that use must continue
-     * unaffected.
+     * acquired, because {@link #close} is not called. If the transport was already started, the failed call must not
+     * affect the running transport.
      *
      * @param bind the {@code host:port} to listen on; port 0 selects any free port
-     * @param frameBytesMax the size of the largest frame that is sent or accepted; it is checked before any allocation
+     * @param frameBytesMax the size of the largest frame that is sent or accepted; a frame's size is checked before any
+     *     memory is allocated for the frame
      * @param receiver receives connections and frames
      * @return the bound port
-     * @throws IOException if the address cannot be bound; the message names it
+     * @throws IOException if the address cannot be bound; the message includes the address
      */
     int start(String bind, int frameBytesMax, Receiver receiver) throws IOException;
 
     /**
-     * Connects to a node, and reconnects with back-off whenever the connection is lost. The name is resolved at every
-     * attempt.
+     * Connects to a node, and reconnects with back-off whenever the connection is lost. The host name is resolved at
+     * every attempt.
      *
-     * <p>A later call with another address closes the connection to the old address and uses the new one. A transport
-     * that locates nodes by id may ignore addresses.
+     * <p>A later call with another address closes the connection to the old address and uses the new address. A
+     * transport that locates nodes by id may ignore addresses.
      *
      * @param node the id of the node
      * @param address {@code host:port}
@@ -208,12 +210,16 @@ public interface Transport extends AutoCloseable {
      */
     default void disconnect(int node) {}
 
-    /** Receives the outcome of {@link Transport#ask}. Exactly one method is called, once. Neither throws nor blocks. */
+    /**
+     * Receives the outcome of {@link Transport#ask}. Exactly one of the two methods is called, and it is called once.
+     * The methods do not throw or block.
+     */
     interface Answer {
         /**
          * Receives the response.
          *
-         * @param frame the first frame from the other side, the head followed by the body; it may be retained
+         * @param frame the first frame from the other side, which consists of the head followed by the body; the frame
+         *     may be retained
          */
         void answered(Bytes frame);
 
@@ -228,9 +234,9 @@ public interface Transport extends AutoCloseable {
     /**
      * Sends one request to an address, as a client does: connects, performs the handshake, sends one frame, delivers
      * the first response frame, and closes the connection. The method returns immediately and does not retry. The
-     * response or failure is delivered on a thread of the transport, within a timeout that the transport documents. A
-     * transport that is closed meanwhile calls {@link Answer#failed} before {@link #close} returns. Called only after
-     * {@link #start}.
+     * response or failure is delivered on a thread of the transport, within a timeout that the transport documents. If
+     * the transport is closed while the request is pending, it calls {@link Answer#failed} before {@link #close}
+     * returns. This method is called only after {@link #start}.
      *
      * <p>The default implementation calls {@link Answer#failed} immediately, on the caller's thread.
      *
@@ -238,8 +244,8 @@ public interface Transport extends AutoCloseable {
      * @param hello a client's hello for the other side's {@link Receiver#onHello}; the hello that comes back is not
      *     validated
      * @param question the request, head and body, no larger than the largest frame
-     * @param answer receives the outcome. It is not called if this method throws, which it does for an invalid address,
-     *     an oversized request, or a transport that is not running
+     * @param answer receives the outcome. It is not called if this method throws. This method throws if the address is
+     *     invalid, the request is too large, or the transport is not running
      */
     default void ask(String address, Bytes hello, Bytes question, Answer answer) {
         answer.failed("cannot send a request to " + address + ": " + getClass().getName()
@@ -248,7 +254,7 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Queues a frame for a node. A short frame may overtake a long one; otherwise frames arrive in the order in which
+     * Queues a frame for a node. A short frame may overtake a long frame; otherwise frames arrive in the order in which
      * they were sent.
      *
      * @param node the id of the node
@@ -259,9 +265,9 @@ public interface Transport extends AutoCloseable {
     boolean send(int node, Bytes head, Bytes body);
 
     /**
-     * Sends a bulk frame to a node, without a {@link #flush}. Ordinary frames to the node do not wait for it. The bulk
-     * channel is opened on demand, so the first frames may be refused although the node is reachable. The receiver is
-     * not notified when that channel opens or closes.
+     * Sends a bulk frame to a node, without a {@link #flush}. Ordinary frames to the node do not wait for the bulk
+     * frame. The bulk channel is opened on demand, so the first frames may be refused although the node is reachable.
+     * The receiver is not notified when that channel opens or closes.
      *
      * @param node the id of the node
      * @param head the first part of the frame
@@ -315,10 +321,10 @@ public interface Transport extends AutoCloseable {
 
     /**
      * Offers an I/O thread of the transport for the node's event loop, which saves thread switches between receiving
-     * and sending. The node calls this method once, after {@link #start}. Its work on the thread is short and never
-     * blocks. Another thread calls {@link #close} after the last of that work.
+     * and sending. The node calls this method once, after {@link #start}. The node's tasks on the thread are short and
+     * never block. After the last task has finished, another thread calls {@link #close}.
      *
-     * @return the thread; null if the node should use its own
+     * @return the thread; null if the node should use its own thread
      */
     default @Nullable Host host() {
         return null;

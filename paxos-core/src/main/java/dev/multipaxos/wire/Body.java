@@ -5,8 +5,8 @@ import dev.multipaxos.bytes.Bytes;
 import java.io.IOException;
 
 /**
- * The bytes after the header of a frame or record. They are sliced in order, without copying, using the lengths in the
- * header.
+ * The bytes after the header of a frame or record. The parts of the body are taken in order, as slices that need no
+ * copying. The header gives the length of each part.
  */
 public final class Body {
     private final Bytes bytes;
@@ -18,6 +18,7 @@ public final class Body {
 
     /**
      * Locates the body after a header, and limits the parser to the header.
+     *
      * @param whole a length-prefixed header followed by a body
      * @param in a parser positioned at the start of {@code whole}
      * @throws IOException if the header length exceeds the input
@@ -35,6 +36,7 @@ public final class Body {
 
     /**
      * Consumes and returns the next {@code length} bytes.
+     *
      * @throws WireException if fewer bytes remain
      */
     public Bytes take(int length) throws WireException {
@@ -49,6 +51,7 @@ public final class Body {
 
     /**
      * Checks that the entire body was consumed.
+     *
      * @throws WireException if bytes remain
      */
     public void end() throws WireException {

@@ -4,9 +4,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bootstrap configuration of a cluster. Its settings are either immutable or change only through the log. Nodes
- * with different founding records never communicate, because different quorums or windows could let them choose two
- * values for one slot.
+ * The bootstrap configuration of a cluster, also called its founding record. Its settings are either immutable or
+ * change only through the log. Nodes with different founding records never communicate, because different quorums or
+ * pipeline windows could let them choose two values for one slot.
+ *
  * @param group the group
  * @param alpha the pipeline window, in slots
  * @param valueBytesMax the largest value, in bytes
@@ -54,14 +55,15 @@ public record BootstrapConfig(
 
     /**
      * The history of another cluster from which a new cluster starts. All initial members must have the same origin, so
-     * that none treats a slot as chosen while the others choose it again.
-     * @param founding a random id per bootstrap, which keeps apart the storages of two clusters restored from the same
-     *     history
+     * that no member treats a slot as already chosen while the other members choose a value for that slot again.
+     *
+     * @param founding a random id that is chosen for each bootstrap. If two clusters are restored from the same
+     *     history, this id distinguishes their data directories
      * @param cluster the source cluster
      * @param slot the last slot of the history
      * @param node the member whose replica was used
-     * @param rescued whether the source cluster lost its majority, so that this member's last votes are treated as
-     *     chosen
+     * @param rescued whether the source cluster lost its majority, in which case the values that this member last voted
+     *     for are treated as chosen
      */
     public record Origin(long founding, long cluster, long slot, int node, boolean rescued) {
 
@@ -74,6 +76,7 @@ public record BootstrapConfig(
 
     /**
      * An initial member.
+     *
      * @param node its id
      * @param address {@code host:port}
      * @param zone its failure domain; empty if quorums count individual members

@@ -18,9 +18,9 @@ import java.util.List;
 
 /**
  * Encodes and decodes the founding record. Members compare the encoding byte by byte and derive the cluster id from it,
- * so equal records must have equal encodings in this and every later version. The fields are therefore written
- * explicitly in ascending order: the application's version of Protocol Buffers does not guarantee the order in which
- * generated classes write them. Stateless and thread-safe.
+ * so equal records must have equal encodings in this and every later version. The application chooses the version of
+ * Protocol Buffers, and the order in which generated classes write fields is not guaranteed. This class therefore
+ * writes the fields explicitly, in ascending order. Stateless and thread-safe.
  */
 public final class BootstrapConfigCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -31,6 +31,7 @@ public final class BootstrapConfigCodec {
 
     /**
      * Encodes a founding record.
+     *
      * @return the canonical encoding
      * @throws IllegalArgumentException if {@link #decode} would reject the record
      */
@@ -89,6 +90,7 @@ public final class BootstrapConfigCodec {
 
     /**
      * Decodes a founding record from untrusted bytes.
+     *
      * @throws WireException if the record is invalid
      */
     public static BootstrapConfig decode(Bytes bytes) throws WireException {

@@ -6,7 +6,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request for a membership change, which applies to the membership that is current when the leader processes it.
+ * A request for a membership change. The change applies to the membership that is current when the leader processes the
+ * request.
  *
  * @param change the id that identifies the request
  * @param base the membership version when the change was first requested
@@ -14,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param added the nodes to add
  * @param phase1 the new phase-1 (election) quorum size; 0 for a majority
  * @param phase2 the new phase-2 (replication) quorum size; 0 for a majority
- * @param withdrawn whether the request is cancelled, which has no effect if it is already in the log
- * @param zones whether the new quorums count zones instead of members; null to leave this unchanged
+ * @param withdrawn whether the request is cancelled; cancelling has no effect if the change is already in the log
+ * @param zones whether the new quorums count zones instead of members; null to keep the current setting
  */
 public record ChangeRequest(
         long change,

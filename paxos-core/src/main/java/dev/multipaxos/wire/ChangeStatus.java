@@ -5,10 +5,10 @@ package dev.multipaxos.wire;
  *
  * @param change the request's id
  * @param node the node that the leader is waiting for; 0 if none
- * @param slots the number of slots that this node still lacks; 0 if it has not responded yet
+ * @param slots the number of slots that the awaited node still lacks; 0 if that node has not responded yet
  * @param why a human-readable reason for the wait or the rejection; may be empty
  * @param refused whether the change will never take effect
- * @param slot the slot in which the change took effect; 0 if it has not yet
+ * @param slot the slot in which the change was chosen; 0 if it has not been chosen yet
  * @param settled whether the removed members are no longer needed
  * @param governs whether the new members now form the quorums
  */

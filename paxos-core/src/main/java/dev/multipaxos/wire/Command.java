@@ -3,7 +3,9 @@ package dev.multipaxos.wire;
 import dev.multipaxos.bytes.Bytes;
 
 /**
- * One command in a batch, and the unit that sessions number ({@code docs/internals/protocol.md} §10).
+ * One command in a batch. A session assigns sequence numbers to the application's commands ({@code
+ * docs/internals/protocol.md} §10).
+ *
  * @param kind the kind of command
  * @param session the session id; for {@link Kind#OPEN}, a nonce by which the client recognizes the response
  * @param sequence the number in the session, from 1; 0 for all kinds except {@link Kind#APPLY}
@@ -23,9 +25,9 @@ public record Command(Kind kind, long session, long sequence, long acknowledgedB
         /** Ends a session. */
         CLOSE,
         /**
-         * Raises the feature levels that all members support from this slot on. The payload is the encoded {@link
-         * FeatureLevels}. Only a leader creates this command, alone in its batch, and only when all members understand
-         * it.
+         * Raises the feature levels that all members must support, starting at this slot. The payload is the encoded
+         * {@link FeatureLevels}. Only a leader creates this command, and only when all members understand it. It is
+         * always the only command in its batch.
          */
         RAISE
     }

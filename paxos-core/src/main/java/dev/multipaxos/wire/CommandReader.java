@@ -6,7 +6,7 @@ import dev.multipaxos.wire.Command.Kind;
 /**
  * Iterates over the commands of a batch in place. It is meant for hot paths, where allocating a {@link Command} would
  * cost 48 bytes of garbage per command on every member. The accessors refer to the current command; use {@link
- * #command} to retain it.
+ * #command} to get a copy that can be retained.
  * <p>Not thread-safe.
  */
 public final class CommandReader {
@@ -17,6 +17,7 @@ public final class CommandReader {
 
     /**
      * Creates a reader positioned before the first command.
+     *
      * @param commands an untrusted batch in the layout of {@link Commands}
      * @throws WireException if the batch is invalid
      */
@@ -37,6 +38,7 @@ public final class CommandReader {
 
     /**
      * Advances to the next command. Must be called once before the accessors are used.
+     *
      * @return false if there are no more commands
      */
     public boolean next() {

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * u32 payload length | u8 kind | u64 session | u64 sequence | u64 acknowledgedBelow | payload
  * }</pre>
  * <p>The layout does not use Protocol Buffers, because a command is never parsed on its way through the log. Fixed
- * field offsets allow batches to be split by length and joined by copying, without allocating an object per command.
- * Extensions must use a new kind. Stateless and thread-safe.
+ * field offsets make it possible to split a batch by reading the payload lengths, and to join batches by copying bytes,
+ * without allocating an object per command. Any extension of the layout must use a new kind of command. Stateless and
+ * thread-safe.
  */
 public final class Commands {
     /** The size of a command in bytes, excluding its payload. */
@@ -46,6 +47,7 @@ public final class Commands {
 
     /**
      * Encodes a command into an array.
+     *
      * @param into the destination, with space for {@link #encodedBytes} bytes
      * @param offset the index of the first byte
      * @return the index after the last byte
@@ -91,6 +93,7 @@ public final class Commands {
     /**
      * Validates a batch and counts its commands. Checks every length, every kind and the rules of each kind, without
      * allocating.
+     *
      * @param commands the untrusted batch
      * @throws WireException if the batch is invalid; the message identifies the command and its offset
      */
@@ -126,6 +129,7 @@ public final class Commands {
 
     /**
      * Decodes the commands of a batch. {@link CommandReader} does the same without allocating an object per command.
+     *
      * @param commands the untrusted batch
      * @param visitor receives the commands in order; their payloads are slices of the batch
      * @throws WireException if the batch is invalid, in which case no command is visited

@@ -3,10 +3,11 @@ package dev.multipaxos.wire;
 /**
  * The last known address of a node, and the attributes that it announced. The address is only a hint: the node that
  * responds there must still identify itself.
+ *
  * @param node the node
  * @param address {@code host:port}
- * @param bootCount the node's boot count when it announced the address; 0 if the address comes from the founding record
- *     or an operator
+ * @param bootCount how many times the node had opened its storage when it announced the address; 0 if the address comes
+ *     from the founding record or an operator
  * @param priority the leader priority; the eligible node with the highest priority leads
  * @param kind whether the node has a state machine
  * @param zone the node's zone; empty if none is configured
@@ -47,7 +48,10 @@ public record Contact(int node, String address, long bootCount, int priority, Ki
         this(node, address, bootCount, 0, Kind.UNKNOWN, "");
     }
 
-    /** {@return whether this contact is newer than the known one, or adds the kind for the same boot count} */
+    /**
+     * {@return whether this contact is newer than the known contact, or has the same boot count and supplies a kind
+     * that was unknown}
+     */
     public boolean isNewsAfter(Contact known) {
         return bootCount > known.bootCount
                 || (bootCount == known.bootCount

@@ -10,13 +10,14 @@ import dev.multipaxos.wire.stored.StoreBinding;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The feature levels that one member, or all members, support ({@code docs/guide/upgrading.md}). Each number includes
- * all lower ones, and 0 is the baseline that every version supports.
+ * The feature levels that one member, or all members, support ({@code docs/guide/upgrading.md}). Support for a number
+ * implies support for all lower numbers, and 0 is the baseline that every version supports.
  *
- * @param level the library's feature level: 0 is the first version, 1 adds {@link Command.Kind#RAISE}, 2 membership
- *     changes and {@link dev.multipaxos.core.Message.TakeOver}, 3 zones, 4 {@link
- *     dev.multipaxos.core.Message.QuorumRead} and bounded-staleness reads, 5 timers and session-end events for a state
- *     machine, 6 {@link ControlMessage.CopyDigest}, 7 the {@link StoreBinding}, which is verified at startup
+ * @param level the library's feature level. Level 0 is the first version. Level 1 adds {@link Command.Kind#RAISE}.
+ *     Level 2 adds membership changes and {@link dev.multipaxos.core.Message.TakeOver}. Level 3 adds zones. Level 4
+ *     adds {@link dev.multipaxos.core.Message.QuorumRead} and bounded-staleness reads. Level 5 adds timers and
+ *     session-end events for a state machine. Level 6 adds {@link ControlMessage.CopyDigest}. Level 7 adds the {@link
+ *     StoreBinding}, which is verified at startup
  * @param version the version that the application declares
  * @param valueBytes the maximum command size; 0 means the size set at bootstrap
  * @param frameBytes the maximum frame size; 0 means the size set at bootstrap
@@ -47,7 +48,7 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     /** Required to detect divergence between replicas. */
     public static final FeatureLevels COPIES = new FeatureLevels(6, 0, 0, 0);
 
-    /** A node of this level does not start on the store of another cluster. */
+    /** A node of this level refuses to start if its state machine's store belongs to another cluster. */
     public static final FeatureLevels BOUND_STORES = new FeatureLevels(7, 0, 0, 0);
 
     private static final Parser<CommonProto.Levels> PARSER = HeaderFields.parser(CommonProto.Levels.parser());
@@ -57,7 +58,10 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
         return members.hasZones() ? ZONES : MEMBERS;
     }
 
-    /** Hand-written because every event loop turn calls it, and a record's generated method is slow until compiled. */
+    /**
+     * This method is hand-written because every iteration of the event loop calls it, and the method that Java
+     * generates for a record is slow until the JIT compiler has compiled it.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof FeatureLevels that
@@ -90,12 +94,15 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
                 Math.max(frameBytes, other.frameBytes));
     }
 
-    /** {@return these levels, with the library level capped at the one required to read a raise command} */
+    /**
+     * {@return these levels, with the library level capped at the level that is required to read a {@link
+     * Command.Kind#RAISE} command}
+     */
     public FeatureLevels asRaised() {
         return new FeatureLevels(Math.min(level, RAISE), version, valueBytes, frameBytes);
     }
 
-    /** Returns whether each number is at least as high as the required one. */
+    /** Returns whether each number is at least as high as the corresponding required number. */
     public boolean covers(FeatureLevels needed) {
         return raisedTo(needed).equals(this);
     }

@@ -16,7 +16,10 @@ import java.util.List;
  * is the encoding counterpart.
  */
 public final class HeaderFields {
-    /** The range of field numbers that identify the message kind. All other fields belong to the envelope. */
+    /**
+     * The range of field numbers that identify the message kind. All other fields belong to the envelope, which
+     * identifies the sender and the receiver.
+     */
     private static final int FIRST_KIND = 16;
 
     private static final int LAST_KIND = 127;
@@ -95,7 +98,10 @@ public final class HeaderFields {
         return in.readMessage(parser, ExtensionRegistryLite.getEmptyRegistry());
     }
 
-    /** Wraps a generated parser to discard unknown fields, so that untrusted input cannot control allocation. */
+    /**
+     * Wraps a generated parser so that it discards unknown fields. Untrusted input then cannot use such fields to make
+     * the parser allocate memory.
+     */
     public static <T extends Message> Parser<T> parser(Parser<T> parser) {
         return DiscardUnknownFieldsParser.wrap(parser);
     }

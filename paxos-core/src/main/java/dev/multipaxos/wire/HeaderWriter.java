@@ -6,10 +6,10 @@ import dev.multipaxos.bytes.Bytes;
 import java.util.Arrays;
 
 /**
- * Writes a length-prefixed head field by field, in the same encoding as the generated classes: zero values are omitted,
- * and the caller writes the fields in ascending order. A message's length is filled in when the message ends, so no
- * sizes are computed in advance. This leaves less code for the JIT compiler to inline wherever a message is sent or
- * stored.
+ * Writes a head (the length-prefixed Protocol Buffers header of a frame or record), one field at a time. The encoding
+ * matches that of the generated classes: zero values are omitted, and the caller must write the fields in ascending
+ * order. A message's length is filled in when the message ends, so no sizes are computed in advance. This leaves less
+ * code for the JIT compiler to inline wherever a message is sent or stored.
  *
  * <p>Not thread-safe.
  */
@@ -18,10 +18,10 @@ public final class HeaderWriter {
     /** The maximum size of a tag and a number. */
     private static final int FIELD_BYTES_MAX = 15;
 
-    /** The initial capacity, which is enough for the heads of normal operation. */
+    /** The initial capacity, which is enough for the heads that occur in normal operation. */
     private static final int INITIAL_BYTES = 80;
 
-    /** The offset of the head if its length takes one byte. */
+    /** The offset of the first field if the length prefix takes one byte. */
     private static final int HEAD = 1;
 
     private byte[] bytes;

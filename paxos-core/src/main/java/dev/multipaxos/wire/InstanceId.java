@@ -1,13 +1,17 @@
 package dev.multipaxos.wire;
 
 /**
- * The id that distinguishes clusters that were bootstrapped with the same configuration, and so have the same cluster
- * id. It is derived from the first command in the log that opens a session, which carries a random number. All members
- * therefore compute the same id without an additional log entry, and earlier versions can replay the same log.
+ * The instance id of a cluster. Clusters that were bootstrapped with the same configuration have the same cluster id,
+ * so the instance id is needed to distinguish them. A command that opens a session carries a random number, and the
+ * instance id is derived from the first such command in the log. All members therefore compute the same id without an
+ * additional log entry, and earlier versions can replay the same log.
  */
 public final class InstanceId {
 
-    /** The state comes from a snapshot or store of a version that did not record the id. */
+    /**
+     * The id is unknown, because the state comes from a snapshot or a state machine's store that was written by a
+     * version that did not record the id.
+     */
     public static final long UNKNOWN = 0;
 
     /** No session has been opened in the applied part of the log. */
@@ -25,7 +29,7 @@ public final class InstanceId {
         return id != UNKNOWN && id != PENDING;
     }
 
-    /** {@return whether the two values prove that they come from different clusters} */
+    /** {@return whether both ids are known and belong to different clusters} */
     public static boolean differ(long one, long other) {
         return isKnown(one) && isKnown(other) && one != other;
     }

@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the membership data that {@link RegisterCodec} encodes. Lists are read element by element and counted before
- * allocation, because a few bytes can encode very many empty elements.
+ * Decodes the membership data that {@link RegisterCodec} encodes. A few bytes can encode very many empty list elements.
+ * Lists are therefore read one element at a time, and the count is checked before the next element is allocated.
  */
 final class MembersReader {
 
@@ -35,7 +35,7 @@ final class MembersReader {
     private static final Parser<MembersProto.Voter> VOTER = HeaderFields.parser(MembersProto.Voter.parser());
     private static final Parser<MembersProto.Change> CHANGE = HeaderFields.parser(MembersProto.Change.parser());
 
-    private long[] named = new long[8]; // The range bounds that have been read so far.
+    private long[] named = new long[8]; // The bounds of the node id ranges read so far.
     private int namedCount;
 
     private MembersReader() {}

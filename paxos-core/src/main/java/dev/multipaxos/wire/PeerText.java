@@ -17,7 +17,10 @@ public final class PeerText {
         return line.toString();
     }
 
-    /** Format characters include the right-to-left override, which reverses the rest of a line. */
+    /**
+     * Unicode format characters count as unprintable, because they include the right-to-left override, which reverses
+     * the rest of a line.
+     */
     private static boolean isUnprintable(int character) {
         return switch (Character.getType(character)) {
             case Character.CONTROL, Character.FORMAT, Character.LINE_SEPARATOR, Character.PARAGRAPH_SEPARATOR -> true;

@@ -6,18 +6,19 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.CommonProto;
 
 /**
- * The conditions for opening a storage, which are checked before any other data in it is read. Fields 1 to 4 are the
- * same as in {@link FeatureLevels}.
+ * The conditions for opening a data directory. They are checked before any other data in the directory is read. Fields
+ * 1 to 4 of the encoding are the same as in the encoding of {@link FeatureLevels}.
  *
  * @param levels the feature levels that the reader must support
- * @param refusal why this storage must not participate again; empty if it may
- * @param differs true if the reason is that its node's state diverged; false if the other members rejected it
+ * @param refusal why this data directory must not be used in the cluster again; empty if it may be used
+ * @param differs true if the reason for the refusal is that the node's state diverged; false if the other members
+ *     rejected the data directory
  */
 public record Requirement(FeatureLevels levels, String refusal, boolean differs) {
 
     private static final Parser<CommonProto.Requirement> PARSER = HeaderFields.parser(CommonProto.Requirement.parser());
 
-    /** Creates the requirement of a storage whose node has not diverged. */
+    /** Creates the requirement for the data directory of a node whose state has not diverged. */
     public Requirement(FeatureLevels levels, String refusal) {
         this(levels, refusal, false);
     }

@@ -14,8 +14,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes the ballots, values and addresses that messages, records and handshakes share, both by hand and
- * for the generated classes.
+ * Encodes and decodes ballots, values and addresses, which occur in messages, records and handshakes. Some methods read
+ * and write the bytes directly, and others convert to and from the generated Protocol Buffers classes.
  */
 public final class Values {
     private static final int BALLOT_ROUND = CommonProto.Ballot.ROUND_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
@@ -85,8 +85,8 @@ public final class Values {
     // Values.
 
     /**
-     * Returns the part of a value that goes into the body: for a batch its commands, without copying; empty for a
-     * no-op.
+     * Returns the part of a value that goes into the body of a frame or record. For a batch, this part is the commands,
+     * which are not copied. For a no-op, it is empty.
      */
     public static Bytes body(Value value) {
         if (value instanceof Value.Batch batch) {
@@ -119,7 +119,7 @@ public final class Values {
     }
 
     /**
-     * Reads the head of a value and takes its content from the body.
+     * Reads the head of a value from {@code in}, and takes the value's content from {@code body}.
      *
      * @param in positioned after the tag
      */

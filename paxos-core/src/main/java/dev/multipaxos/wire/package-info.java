@@ -1,4 +1,4 @@
-/** The Protocol Buffers schema and codecs for all data that is sent between processes or stored. */
+/** The Protocol Buffers schema and codecs for all data that is stored or is sent between processes. */
 @NullMarked
 package dev.multipaxos.wire;
 

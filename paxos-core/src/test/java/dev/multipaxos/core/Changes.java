@@ -5,7 +5,7 @@ import java.util.stream.IntStream;
 
 /**
  * Shared helpers for the membership change tests. Node n has storage id n × 100, unless a test runs two instances of
- * it.
+ * that node.
  */
 final class Changes {
 
@@ -32,7 +32,10 @@ final class Changes {
         return cluster;
     }
 
-    /** Starts a new node that contacts the leader directly, because no initial member may be left to redirect it. */
+    /**
+     * Starts a new node. The node contacts the leader directly, because the initial members, which could redirect it,
+     * might all be gone.
+     */
     static Cluster.Node join(Cluster cluster, int id) {
         Cluster.Node joined = cluster.join(id, id * 100L);
         cluster.step(leader(cluster).self(), new Input.Met(id, id * 100L));

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests lease reads and read confirmation rounds during a membership change ({@code docs/internals/membership.md} §4).
- * Leases last 100 time units, and the leader relies on them for 90. All clocks stay at 0 unless a test advances them.
+ * Leases last 100 time units, and the leader relies on a lease for 90 units. All clocks stay at 0 unless a test
+ * advances them.
  */
 class ChangingLeadersTest {
     private static final long LENGTH = 100;
@@ -56,7 +57,7 @@ class ChangingLeadersTest {
         cluster.step(2, new Input.Propose(change(cluster, 7, 1)));
         cluster.settle();
         for (int i = 0; i < cluster.parameters.heartbeatTicks(); i++) {
-            cluster.tick(1); // Node 1 records its chosen prefix.
+            cluster.tick(1); // Node 1 records which slots are chosen.
             cluster.tick(2);
             cluster.settle();
         }
@@ -76,8 +77,8 @@ class ChangingLeadersTest {
     }
 
     /**
-     * Nodes 2 and 3 have deposed node 1 and acknowledged the command that it proposed. Their delayed votes then show
-     * node 1 that it is the only voter from slot 3 on.
+     * Nodes 2 and 3 have deposed node 1 and acknowledged the command that node 1 proposed. Node 1 then receives their
+     * delayed votes, and learns that it is the only voter from slot 3 on.
      */
     @Test
     void a_read_must_be_confirmed_by_the_voters_at_the_start_of_its_round() {

@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs random schedules with arbitrary membership changes, while messages are lost, nodes crash, disks are slow, some
- * node ids are used by two processes (twins), and removed nodes keep sending messages. {@link Cluster} checks safety
- * after every event, using the configuration that governs each slot. At the end all faults are healed, and the
- * remaining members must choose a new value.
+ * Runs random schedules with arbitrary membership changes. Meanwhile, messages are lost, nodes crash, disks are slow,
+ * and removed nodes keep sending messages. Some node ids are also used by two processes, which are called twins. {@link
+ * Cluster} checks safety after every event, using the configuration that applies to each slot. At the end all faults
+ * are healed, and the remaining members must choose a new value.
  *
  * <p>{@code -Dchanging.seeds=N} runs N seeds, starting at {@code -Dchanging.first=F}. {@code -Dchanging.seed=S} runs
  * only seed S.
@@ -80,7 +80,7 @@ class ChangingMembersTest {
         long now;
         int values;
         long tokens;
-        long settled; // The version of the last settled change that was checked.
+        long settled; // The version of the last complete change that was checked.
 
         Run(long seed, boolean zones) {
             this.zones = zones;
@@ -183,7 +183,9 @@ class ChangingMembersTest {
             cluster.tick(id);
         }
 
-        /** Restarts a node, which promises no ballot until any lease that it granted before the crash has expired. */
+        /**
+         * Restarts a node. The node makes no promise until all leases that it granted before the crash have expired.
+         */
         private void restart(int id) {
             cluster.restart(id);
             long lease = cluster.parameters.leaseNanos();
@@ -192,7 +194,10 @@ class ChangingMembersTest {
             cluster.step(id, new Input.MayGrantLeases(lease));
         }
 
-        /** Requests a change to a random set of members and new nodes, using the storage ids that the leader knows. */
+        /**
+         * Requests a change whose new membership is a random set of current members and new nodes. The request uses the
+         * storage ids that the leader knows.
+         */
         private void change(Cluster.Node node) {
             if (!node.isUp() || !node.replica().isLeader()) {
                 return;
@@ -233,8 +238,8 @@ class ChangingMembersTest {
 
         /**
          * Replaces a node with its twin, a second process with the same id and another data directory, or switches
-         * back. Initial members have no twins: their storage ids are pinned from the start, so their peers would reject
-         * a twin.
+         * back. Initial members have no twins: their storage ids are recorded from the start, so their peers would
+         * reject a twin.
          */
         private void switchToTwin(Cluster.Node node) {
             if (node.id <= founders) {
@@ -252,7 +257,8 @@ class ChangingMembersTest {
         }
 
         /**
-         * {@return whether any node reports this node's removal as settled, so that an operator may delete its disk}
+         * {@return whether any node reports that the given node's removal is complete} An operator may then delete the
+         * removed node's disk.
          */
         private boolean isReleased(Cluster.Node node) {
             for (Cluster.Node other : cluster.nodes()) {
@@ -284,8 +290,8 @@ class ChangingMembersTest {
         }
 
         /**
-         * Checks that a quorum of the new members holds the log of the old configuration once a change is settled,
-         * because the disks of the removed members may then be deleted.
+         * Once a change is settled (complete), the disks of the removed members may be deleted. This method checks
+         * that, by then, a quorum of the new members has durably stored all slots of the old configuration.
          */
         private void checkSettled() {
             Register said = cluster.register(Long.MAX_VALUE);
@@ -308,9 +314,9 @@ class ChangingMembersTest {
         }
 
         /**
-         * Checks that a leader with a lease has enough grants from the current voters that the others cannot elect
-         * another leader before the lease expires. A node that is down counts as a grantor, because it waits for leases
-         * to expire after a restart.
+         * Checks that enough of the current voters have granted the leader's lease. The remaining voters must be too
+         * few to elect another leader before the lease expires. A node that is down counts as a grantor, because it
+         * waits for leases to expire after a restart.
          */
         private void checkLease(Cluster.Node leader) {
             long until = leader.replica().leaseUntil();
@@ -404,7 +410,10 @@ class ChangingMembersTest {
             return cluster.all().stream().filter(Cluster.Node::isUp).toList();
         }
 
-        /** Stops every node whose storage id differs from the id in the log, and starts its twin instead. */
+        /**
+         * Stops every node whose storage id differs from the storage id in the log, and starts that node's twin
+         * instead.
+         */
         private boolean endTwins() {
             Register register = cluster.register(Long.MAX_VALUE);
             boolean found = false;

@@ -15,8 +15,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single-threaded test cluster. It uses real replicas and drivers, lists as the network and the disks, and a clock
- * that the test advances. It checks the safety invariants after every event, and throws an {@link AssertionError} on a
+ * A single-threaded test cluster. It uses real replicas and drivers. Lists simulate the network and the disks, and the
+ * test advances the clock. It checks the safety invariants after every event, and throws an {@link AssertionError} on a
  * violation.
  */
 final class Cluster {
@@ -33,7 +33,7 @@ final class Cluster {
         }
     }
 
-    /** One node; the driver is null while it is down. */
+    /** One node. Its driver is null while the node is down. */
     final class Node implements Driver.Journal, Driver.Network, Driver.Application {
         final int id;
         long storage; // 0 if the test does not use storage ids.
@@ -218,8 +218,8 @@ final class Cluster {
         }
 
         /**
-         * {@return the value of a chosen slot on the disk, or null if a record of the slot is corrupt} This mirrors
-         * {@code LogReader}.
+         * {@return the value of a chosen slot on the disk, or null if a record of the slot is corrupt} This method
+         * behaves like {@code LogReader}.
          */
         private @Nullable Value intact(long slot) {
             Value found = null;
@@ -260,7 +260,7 @@ final class Cluster {
     final TreeMap<Long, Value> choices = new TreeMap<>(); // The values that any node has executed.
     private final TreeMap<Long, Register> registers = new TreeMap<>(); // Keyed by the slot of the change.
     final List<Value> proposed = new ArrayList<>();
-    Predicate<Flight> severed = flight -> false; // Selects messages that are dropped when sent.
+    Predicate<Flight> severed = flight -> false; // Matching messages are dropped when sent.
     boolean syncAtOnce = true;
     boolean executeAtOnce = true;
     long stepsMax = 100_000; // Far more steps than a test of a single rule needs.
@@ -313,12 +313,12 @@ final class Cluster {
         return registers.floorEntry(upTo).getValue();
     }
 
-    /** {@return the configuration that governs a slot} Some node must have executed the preceding slot. */
+    /** {@return the configuration that applies to a slot} Some node must have executed the preceding slot. */
     private Configuration deciding(long slot) {
         return register(slot - 1).at(slot, parameters.alpha());
     }
 
-    /** Replaces the node of the same id with the given node, which has a different disk. */
+    /** Puts the given node in place of the node that has the same id. The two nodes have different disks. */
     void put(Node node) {
         nodes.put(node.id, node);
     }
@@ -349,8 +349,8 @@ final class Cluster {
     }
 
     /**
-     * Checks that no slot is cleared before every remaining initial member holds it. Members that join later fetch the
-     * cleared slots from their peers.
+     * Checks that no slot is cleared (dropped from memory) before every remaining initial member has durably recorded
+     * it as chosen. Members that join later are not checked, because they fetch the cleared slots from their peers.
      */
     private void checkCleared(Replica replica) {
         for (Node node : nodes.values()) {
@@ -389,7 +389,10 @@ final class Cluster {
         step(id, new Input.Tick());
     }
 
-    /** Ticks every running node and delivers all resulting messages in order, the given number of times. */
+    /**
+     * Runs the given number of rounds. Each round ticks every running node and delivers all resulting messages in
+     * order.
+     */
     void tickAll(int times) {
         for (int i = 0; i < times; i++) {
             for (Node node : nodes.values()) {
@@ -436,7 +439,10 @@ final class Cluster {
         return deliverAll(flight -> true);
     }
 
-    /** Delivers all messages, but drops those for which the receiver has no memory, as the runtime does. */
+    /**
+     * Delivers all messages, except that a message is dropped if the receiver has no memory for it. The runtime drops
+     * such messages too.
+     */
     void settleWithinMemory() {
         while (!network.isEmpty()) {
             Flight flight = network.get(0);
@@ -458,13 +464,14 @@ final class Cluster {
         node(id).crash(0);
     }
 
-    /** Makes the matching records unreadable on the disk of a node that is down. */
+    /** Makes the matching records on a node's disk unreadable. The node must be down. */
     void damage(int id, Predicate<Record> which) {
         node(id).disk.stream().filter(which).forEach(node(id).corruptRecords::add);
     }
 
     /**
-     * Durably installs a snapshot of one node's executed slots on another node, and restores the state machine from it.
+     * Takes a snapshot of one node's executed slots and installs it durably on another node. That node's state machine
+     * is then restored from the snapshot.
      */
     void install(int id, int from, long upTo) {
         Node node = node(id);
@@ -500,7 +507,7 @@ final class Cluster {
         check(replica(id).isLeader(), "node " + id + " was not elected");
     }
 
-    /** Checks that a node's durable state supports a message at the time when the node sends it. */
+    /** Checks, at the time when a node sends a message, that the node's durable state justifies the message. */
     private void checkSentMessage(Node node, Message message) {
         if (message instanceof Accept accept) {
             checkOneValue(accept.slot(), accept.ballot(), accept.value());

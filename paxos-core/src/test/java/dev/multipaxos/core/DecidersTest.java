@@ -57,8 +57,8 @@ class DecidersTest {
     }
 
     /**
-     * The change in slot 1 makes node 4 the only voter, and node 4 has chosen slot 2. Node 1 has voted for slot 1 and
-     * learns of a vote in slot 3. It does not know yet which configuration governs slot 2.
+     * The change in slot 1 makes node 4 the only voter, and slot 2 is chosen with node 4's vote. Node 1 has voted in
+     * slot 1 and learns of a vote in slot 3. Node 1 does not know yet which configuration applies to slot 2.
      */
     @Test
     void a_recovered_value_beyond_the_window_is_not_proposed_until_its_configuration_is_known() {
@@ -95,8 +95,8 @@ class DecidersTest {
     }
 
     /**
-     * Node 4 alone has chosen slot 3. Node 1 knows that node 4 governs that slot, but is elected by the voters of slot
-     * 2.
+     * Slot 3 was chosen with only node 4's vote. Node 1 knows that node 4 is the voter for that slot, but node 1 is
+     * elected by the voters of slot 2.
      */
     @Test
     void a_leader_does_not_propose_to_a_new_configuration_before_its_members_have_promised() {
@@ -137,7 +137,7 @@ class DecidersTest {
         assertThat(cluster.replica(1).register().isSettled()).isTrue();
     }
 
-    /** A joining node receives proposals and votes on them as soon as its membership is requested. */
+    /** As soon as a change that adds a joining node is requested, that node receives proposals and votes on them. */
     @Test
     void the_vote_of_a_node_that_is_not_yet_a_member_does_not_count() {
         Cluster cluster = cluster(8, 1, 2, 3);
@@ -195,7 +195,8 @@ class DecidersTest {
     }
 
     /**
-     * Node 4 is the only voter. Its twin, a second process with the same id and another storage, has also read the log.
+     * Node 4 is the only voter. Its twin, a second process with the same id and another data directory, has also read
+     * the log.
      */
     @Test
     void a_second_process_with_the_id_of_the_only_member_does_not_become_leader() {
@@ -213,7 +214,7 @@ class DecidersTest {
         assertThat(cluster.replica(4).isLeader()).isFalse();
     }
 
-    /** Node 1 knows that it has been removed, but node 2 does not know that it has been added. */
+    /** A change has replaced node 1 with node 2. Node 1 knows about the change, but node 2 does not. */
     @Test
     void a_node_that_may_not_campaign_still_polls_its_peers_so_that_a_leader_is_elected() {
         Cluster cluster = cluster(1, 1);
@@ -223,7 +224,7 @@ class DecidersTest {
         proposeChange(cluster, 1, 2);
         assertThat(members(cluster, 1)).containsExactly(2);
         assertThat(members(cluster, 2)).containsExactly(1);
-        cluster.tickAll(cluster.parameters.heartbeatTicks()); // Node 1 records its chosen prefix.
+        cluster.tickAll(cluster.parameters.heartbeatTicks()); // Node 1 records which slots are chosen.
         cluster.crash(1);
         cluster.restart(1);
         heal(cluster);
@@ -232,8 +233,9 @@ class DecidersTest {
     }
 
     /**
-     * Node 4 alone has chosen slot 2. Its twin, a second process with the same id and an empty storage, promises node
-     * 1's ballot before node 1 learns from slot 1 which storage belongs to node 4.
+     * Slot 2 was chosen with only node 4's vote. Node 4 has a twin: a second process with the same id and an empty data
+     * directory. The twin sends a promise for node 1's ballot. Only afterwards does node 1 learn from slot 1 which
+     * storage id belongs to node 4.
      */
     @Test
     void a_promise_is_discarded_when_the_log_names_a_different_storage_for_its_sender() {
@@ -297,7 +299,10 @@ class DecidersTest {
         assertThat(cluster.replica(3).isLeader()).isFalse();
     }
 
-    /** Node 1 knows that slot 1 is chosen, but has lost its value: the change that makes node 2 the only voter. */
+    /**
+     * Node 1 knows that slot 1 is chosen, but has lost the slot's value. That value is the change that makes node 2 the
+     * only voter.
+     */
     @Test
     void a_node_that_has_lost_a_chosen_membership_change_does_not_become_leader() {
         Cluster cluster = cluster(1, 1);

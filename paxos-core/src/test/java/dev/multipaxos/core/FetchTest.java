@@ -8,7 +8,7 @@ class FetchTest {
 
     private final Fetch fetch = new Fetch(3, 40);
 
-    /** {@return the ticks until the missing slot is requested, but at most 1,000} */
+    /** {@return the number of ticks until the missing slot is requested, capped at 1,000} */
     private int ticksUntilRequest() {
         int ticks = 1;
         while (!fetch.isDue(7) && ticks < 1_000) {

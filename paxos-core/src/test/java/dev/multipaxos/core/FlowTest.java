@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Tests progress between ticks: information that can be sent immediately must not wait for a heartbeat. */
 class FlowTest {
 
-    private static final int SLOTS = 2_000; // Many times the size of the ring.
+    private static final int SLOTS = 2_000; // Many times the number of slots that fit in memory.
 
     private final Parameters parameters = new Parameters(16, 32, 5, 25, 1, 1024, 1 << 20, 1 << 20);
     private final Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), parameters);
@@ -96,7 +96,8 @@ class FlowTest {
 
     @Test
     void a_member_reserves_memory_for_missed_slots_and_fetches_them_without_pausing() {
-        Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 500); // A chunk holds one value, a budget five.
+        // A chunk fits one value, and each byte limit five values.
+        Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 500);
         Cluster crowded = new Cluster(Configuration.majority(1, 2, 3), small);
         crowded.elect(1);
         crowded.settle();
@@ -122,7 +123,7 @@ class FlowTest {
 
     @Test
     void a_quorum_member_that_is_short_of_memory_delays_progress_by_at_most_a_heartbeat() {
-        // The retained limit is twice the in-flight limit.
+        // The byte limit for chosen slots that stay in memory is twice the limit for slots in flight.
         Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 1000);
         Cluster crowded = new Cluster(Configuration.majority(1, 2, 3), small);
         crowded.elect(1);

@@ -1,6 +1,9 @@
 package dev.multipaxos.core;
 
-/** Creates the membership objects that the protocol roles need, for a cluster that still has its initial members. */
+/**
+ * Creates the membership objects that the protocol roles need. The objects describe a cluster that still has its
+ * initial members.
+ */
 final class InitialMembers {
 
     private InitialMembers() {}
@@ -14,7 +17,7 @@ final class InitialMembers {
         return new Learner(new ReplicatedLog(16, 0), members, Durable.EMPTY);
     }
 
-    /** {@return the voter set of all members of a configuration, indexed in the order of their ids} */
+    /** {@return a voter set with all members of a configuration} The members are indexed in the order of their ids. */
     static VoterSet voterSet(Configuration founders) {
         return new VoterSet((1L << founders.size()) - 1, founders.quorums());
     }

@@ -10,8 +10,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests a response to a Prepare that exceeds the transport's queue for a peer (16 MiB by default, while a leader may
- * have 27 MiB in flight) or the members' share of the receiver's mailbox (20 MiB). The excess is dropped.
+ * Tests a response to a Prepare when the response is too large for a queue, so that the excess is dropped. By default,
+ * a leader may have 27 MiB in flight. However, the transport queues only 16 MiB for a peer, and the receiver's mailbox
+ * has only 20 MiB for messages from members.
  */
 class LargePromiseTest {
 
@@ -25,8 +26,8 @@ class LargePromiseTest {
         Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), parameters);
         cluster.elect(1);
         cluster.settle();
-        // The followers' disks are slow: they have accepted the maximum in-flight data, but the leader has received no
-        // vote.
+        // The followers' disks are slow: the followers have accepted as much data as may be in flight, but the leader
+        // has received no vote.
         cluster.severed = flight -> flight.message() instanceof Accepted;
         while (cluster.replica(1).openSlots() > 0) {
             cluster.propose(1, "x".repeat(500));

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests leadership transfer. Leases last 100 time units, and the leader relies on them for 90. */
+/** Tests leadership transfer. Leases last 100 time units, and the leader relies on a lease for 90 units. */
 class LeadershipTransferTest {
     private static final long LENGTH = 100;
     private static final int ELECTION = Parameters.DEFAULT.electionTicks();

@@ -10,7 +10,10 @@ import dev.multipaxos.core.Message.Prepare;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests leases with clocks that the test sets. Leases last 100 time units, and the leader relies on them for 90. */
+/**
+ * Tests leases with clocks that the test sets. Leases last 100 time units, and the leader relies on a lease for 90
+ * units.
+ */
 class LeaseTest {
     private static final long LENGTH = 100;
     private static final long USE = 90;

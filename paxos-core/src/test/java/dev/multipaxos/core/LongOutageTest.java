@@ -6,8 +6,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests members that are isolated for hours. Backoffs must not grow longer than after a short outage, and no counter
- * may overflow.
+ * Tests members that are isolated for hours. Retry delays must be no longer than they are after a short outage, and
+ * counters must not overflow.
  */
 @Tag("long")
 class LongOutageTest {

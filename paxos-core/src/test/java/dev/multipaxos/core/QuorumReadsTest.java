@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Reads that any node confirms without the leader ({@code docs/internals/protocol.md} §9). */
+/** Tests quorum reads, which any node can confirm without the leader ({@code docs/internals/protocol.md} §9). */
 class QuorumReadsTest {
 
     private static boolean isAboutReads(Cluster.Flight flight) {
@@ -57,7 +57,9 @@ class QuorumReadsTest {
         assertThat(cluster.replica(3).state().memory().quorumReads()).isNull();
     }
 
-    /** Slot 4 is the last slot that node 1 governs. Node 9 has only reached slot 3 when it starts the read. */
+    /**
+     * Slot 4 is the last slot for which node 1 is the voter. Node 9 has only reached slot 3 when it starts the read.
+     */
     @Test
     void a_read_needs_a_quorum_of_the_configuration_that_governs_the_slot_after_the_reported_one() {
         Parameters parameters = Changes.parameters(4);
@@ -116,7 +118,7 @@ class QuorumReadsTest {
         cluster.deliverAll(flight -> flight.to() != 3);
         assertThat(cluster.choices).hasSize(1);
         cluster.restart(3);
-        cluster.step(3, new Input.QuorumRead(1 << 20)); // As in the runtime, tokens are higher after a restart.
+        cluster.step(3, new Input.QuorumRead(1 << 20)); // As in the runtime, read tokens are higher after a restart.
         cluster.deliverAll(flight -> flight.message() instanceof QuorumReadReply);
         assertThat(cluster.node(3).readyReads).isEmpty();
     }

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs random schedules over real replicas and drivers, with message loss, duplication and reordering, link failures,
- * slow disks and state machines, and crashes that lose unsynced records. {@link Cluster} checks safety after every
+ * Runs random schedules on real replicas and drivers. Messages are lost, duplicated and reordered, and links fail.
+ * Disks and state machines are slow, and crashes lose unsynced records. {@link Cluster} checks safety after every
  * event. At the end all faults are healed, and the group must choose a new value.
  *
  * <p>{@code -Drandom.seeds=N} runs N seeds, starting at {@code -Drandom.first=F}. {@code -Drandom.seed=S} runs only
@@ -26,8 +26,8 @@ class RandomSchedulesTest {
 
     private static final int EVENTS = 4_000;
     /**
-     * Seed 1560 is the first to detect a leader that keeps leading after learning that a value other than its own was
-     * chosen.
+     * The range includes seed 1560, which is the first seed to detect the following bug: a leader learns that a value
+     * other than its own was chosen, but does not step down.
      */
     private static final long SEEDS = 1_600;
 
@@ -65,7 +65,7 @@ class RandomSchedulesTest {
         final boolean isHosted;
         final Cluster cluster;
         final int size;
-        final int needed; // The number of nodes that can form both kinds of quorum.
+        final int needed; // The size of the larger of the two quorums.
         final long[] executed;
         final boolean[][] cut;
         final Map<Long, Long> acknowledgedBefore = new HashMap<>();
@@ -108,7 +108,7 @@ class RandomSchedulesTest {
                 members[i] = i + 1;
             }
             Quorums quorums = Quorums.majority(size);
-            if (size > 1 && random.nextInt(3) == 0 && !isHosted) { // The groups of a host decide by majorities.
+            if (size > 1 && random.nextInt(3) == 0 && !isHosted) { // Groups on hosts use majority quorums.
                 int phase2 = 1 + random.nextInt(size);
                 quorums = new Quorums(size, size + 1 - phase2, phase2);
             }
@@ -220,9 +220,9 @@ class RandomSchedulesTest {
         }
 
         /**
-         * Partitions a leader from the rest, alone or with one follower, and slows the clocks on its side. That side
-         * receives no message from the new leader, but can learn the values that the new leader gets chosen. The old
-         * leader thus learns chosen values that it never proposed.
+         * Separates a leader, and possibly one follower, from the other nodes. The clocks on the leader's side of the
+         * partition are slowed down. That side receives no message from the new leader, but can learn the values that
+         * are chosen under the new leader. The old leader thus learns chosen values that it never proposed.
          */
         private boolean partitionLeader() {
             Arrays.fill(onLeaderSide, false);
@@ -238,8 +238,8 @@ class RandomSchedulesTest {
         }
 
         /**
-         * Redelivers a pre-vote of the first campaign. The response reveals the chosen prefix to the partitioned
-         * leader.
+         * Redelivers a pre-vote of the first campaign. From the response, the partitioned leader learns up to which
+         * slot the log is chosen.
          */
         private void redeliverOldPreVote() {
             int from = 1 + random.nextInt(size);
@@ -274,8 +274,8 @@ class RandomSchedulesTest {
         }
 
         /**
-         * Installs a snapshot, taken by another node or earlier by this node. The receiver may already be past the
-         * snapshot.
+         * Installs a snapshot on a node. The snapshot comes from another node or from this node's own earlier state.
+         * The node may already have executed slots beyond the snapshot.
          */
         private void install(Cluster.Node node) {
             Cluster.Node from = cluster.node(1 + random.nextInt(size));
@@ -345,7 +345,10 @@ class RandomSchedulesTest {
             }
         }
 
-        /** Recovers enough nodes for every quorum. They must elect a stable leader and choose a new value. */
+        /**
+         * Recovers enough nodes to form both kinds of quorum. Those nodes must elect a stable leader and choose a new
+         * value.
+         */
         private void heal() {
             cluster.syncAtOnce = true;
             cluster.executeAtOnce = true;

@@ -169,8 +169,8 @@ class ReachabilityTest {
     }
 
     /**
-     * Elects the candidate with promises that contain two values for slot 1. Returns weak references to both values,
-     * that of the lower ballot first.
+     * Elects the candidate, using promises that report two different values for slot 1. Returns weak references to both
+     * values. The value with the lower ballot comes first.
      */
     private static List<WeakReference<byte[]>> lead(Node candidate) {
         for (int i = 0; i < 1_000 && candidate.driver.replica().ballot().equals(Ballot.ZERO); i++) {

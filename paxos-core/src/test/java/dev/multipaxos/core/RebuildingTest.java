@@ -10,7 +10,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests rebuilding. Ten slots are chosen, and node 3 has lost the values of slots 4 and 6. */
+/**
+ * Tests rebuilding, in which a node fetches chosen slots that its own disk has lost. Ten slots are chosen, and node 3
+ * has lost the values of slots 4 and 6.
+ */
 class RebuildingTest {
 
     private final Cluster cluster = Cluster.of(1, 2, 3);
@@ -90,7 +93,7 @@ class RebuildingTest {
             tight.settleWithinMemory();
         }
         assertThat(tight.replica(3).isRebuilding()).isTrue();
-        // Includes one catch-up response.
+        // The bound allows for one catch-up response.
         assertThat(tight.replica(3).logBytes()).isLessThanOrEqualTo(500 + 1000 + 8 * 250);
         tight.severed = flight -> false;
         tight.tickAll(10 * small.heartbeatTicks());
@@ -112,7 +115,10 @@ class RebuildingTest {
         assertThat(cluster.node(3).executed).isEqualTo(cluster.node(2).executed);
     }
 
-    /** Regression test for seed 156 of {@code RandomSchedulesTest}, from when a rebuilding node could lead. */
+    /**
+     * Regression test for seed 156 of {@code RandomSchedulesTest}, which failed when a rebuilding node could still
+     * become the leader.
+     */
     @Test
     void slots_that_only_the_rebuilding_node_knows_as_chosen_are_recovered_from_the_peers_votes() {
         heal();
@@ -130,7 +136,8 @@ class RebuildingTest {
     }
 
     /**
-     * The two disks together hold every slot. The value that each node needs is after the other node's first lost slot.
+     * The two disks together hold every slot. However, each node needs a value that comes after the first slot that the
+     * other node has lost.
      */
     @Test
     void two_nodes_that_lost_different_slots_rebuild_from_each_other_while_the_third_is_down() {
@@ -152,8 +159,8 @@ class RebuildingTest {
     }
 
     /**
-     * Followers exchange no messages, so node 1 knows only the leader's prefix and would by default fetch only from the
-     * leader.
+     * Followers exchange no messages, so node 1 knows only which slots the leader has. By default, node 1 would
+     * therefore fetch only from the leader.
      */
     @Test
     void a_lagging_node_fetches_from_other_peers_a_slot_that_the_leader_has_lost() {

@@ -55,7 +55,7 @@ class ReconfigurationTest {
         assertThat(members(cluster, 4)).containsExactly(1, 2, 3, 4);
     }
 
-    /** Members {1, 3} could not choose a value while node 3 is down. */
+    /** If only nodes 1 and 3 were members, no value could be chosen while node 3 is down. */
     @Test
     void a_change_does_not_remove_a_member_that_is_needed_for_a_quorum() {
         Cluster cluster = cluster(8, 1, 2, 3);
@@ -107,7 +107,10 @@ class ReconfigurationTest {
         assertThat(members(cluster, 4)).containsExactly(1, 4);
     }
 
-    /** Until then, the only copies are on the disks of nodes 1 and 2. */
+    /**
+     * Until the new members have stored the earlier slots, the only copies of those slots are on the disks of nodes 1
+     * and 2.
+     */
     @Test
     void a_change_is_settled_when_the_new_members_hold_what_was_chosen_before() {
         Cluster cluster = cluster(4, 1, 2);
@@ -125,7 +128,10 @@ class ReconfigurationTest {
         assertThat(cluster.replica(1).register().isSettled()).isTrue();
     }
 
-    /** The leader that received the reports has cleared all slots, and then crashes. */
+    /**
+     * The members have reported to the leader which slots they have stored. The leader has then dropped all slots from
+     * memory, and crashes.
+     */
     @Test
     void members_keep_reporting_the_slots_they_hold_until_a_change_is_settled() {
         Cluster cluster = cluster(4, 1, 2, 3);
@@ -262,7 +268,10 @@ class ReconfigurationTest {
                 .isFalse();
     }
 
-    /** Two processes use node id 4. Messages from one must not count for the other, whose storage id is in the log. */
+    /**
+     * Two processes use node id 4. The log records the storage id of one of them. Messages from the other process must
+     * not count as messages from node 4.
+     */
     @Test
     void a_second_process_with_the_id_of_a_new_member_does_not_count() {
         Cluster cluster = cluster(8, 1, 2, 3);
@@ -286,8 +295,8 @@ class ReconfigurationTest {
     }
 
     /**
-     * Two processes use node id 3. The second has completed a handshake with the leader, but sends no protocol
-     * messages, because no initial member has pinned its storage id.
+     * Two processes use node id 3. The second process has completed a handshake with the leader. It sends no protocol
+     * messages, because no initial member has durably recorded that process's storage id.
      */
     @Test
     void an_initial_member_is_identified_by_the_storage_that_participates_in_the_protocol() {

@@ -117,7 +117,7 @@ class ReplayTest {
         Replay replay = replay(0, 0); // The snapshot at slot 5 is corrupt.
         replay.record(vote(1, FIRST));
         replay.record(new Record.ChosenUpTo(1));
-        replay.record(vote(2, FIRST)); // Another value, which this node never saw, was chosen.
+        replay.record(vote(2, FIRST)); // A different value was chosen, and this node never saw it.
         replay.record(new Record.Installed(5));
         replay.record(vote(6, SECOND));
         replay.record(new Record.ChosenUpTo(6));

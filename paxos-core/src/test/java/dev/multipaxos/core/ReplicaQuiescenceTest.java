@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the behavior that a host needs from a quiescent replica, which gets no ticks. */
+/** Tests that a quiescent replica (an idle replica that gets no ticks) behaves as its host requires. */
 class ReplicaQuiescenceTest {
 
     private final Cluster cluster = Cluster.of(1, 2, 3);

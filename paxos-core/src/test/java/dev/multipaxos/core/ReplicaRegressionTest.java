@@ -21,9 +21,10 @@ import org.junit.jupiter.api.Test;
 class ReplicaRegressionTest {
 
     /**
-     * A leader that does not know that it is deposed learns values that were chosen at a higher ballot. It must not
-     * propose in those slots: no acceptor has compared the values at its ballot, so its watermark would make other
-     * members treat its proposal as chosen.
+     * A leader has been deposed without knowing it, and learns values that were chosen at a higher ballot. The old
+     * leader must not propose in those slots. No acceptor has compared the chosen values with proposals at the old
+     * leader's ballot. If the old leader then announced those slots as chosen, other members would treat its proposals
+     * as the chosen values.
      */
     @Test
     void a_leader_never_proposes_in_a_slot_that_it_learned_from_others() {
@@ -56,7 +57,7 @@ class ReplicaRegressionTest {
 
     /**
      * A learned value does not reveal the ballot at which it was chosen. An older leader may have proposed another
-     * value in that slot, and may still be sending it.
+     * value in that slot, and may still be sending that proposal.
      */
     @Test
     void an_old_leaders_proposal_for_a_learned_slot_gets_no_vote_and_does_not_stop_the_node() {
@@ -102,7 +103,10 @@ class ReplicaRegressionTest {
         assertThat(cluster.network).anyMatch(flight -> flight.message() instanceof Prepare);
     }
 
-    /** If the ring is smaller after a restart, two votes must not map to the same ring index. */
+    /**
+     * If the ring (the buffer of slots in memory) is smaller after a restart, two votes must not map to the same ring
+     * index.
+     */
     @Test
     void a_restart_with_a_smaller_ring_forgets_no_vote() {
         Ballot ballot = new Ballot(1, 1);
@@ -116,8 +120,8 @@ class ReplicaRegressionTest {
     }
 
     /**
-     * With five members, the first acknowledgement beyond a quorum used to start the next period, and its duplicate
-     * counted in that period.
+     * A leader checks in each period that a quorum has responded. With five members, the first acknowledgement beyond a
+     * quorum used to start the next period. A duplicate of that acknowledgement was then counted in the new period.
      */
     @Test
     void a_repeated_acknowledgement_leaves_the_state_equal() {
@@ -158,7 +162,8 @@ class ReplicaRegressionTest {
     }
 
     /**
-     * Found by the explorer: the leader counted the duplicate as new contact with the member that had just elected it.
+     * The state-space explorer found this bug: the leader counted a duplicate promise as new contact with the member
+     * that had just elected it.
      */
     @Test
     void a_duplicate_of_the_promise_that_elected_a_leader_leaves_its_state_unchanged() {
@@ -171,7 +176,10 @@ class ReplicaRegressionTest {
         assertThat(cluster.replica(1).state()).isEqualTo(once);
     }
 
-    /** Found by the explorer: the phase-1 result for a slot was kept until the next turn after the slot was chosen. */
+    /**
+     * The state-space explorer found this bug: after a slot was chosen, its phase-1 result was still kept until the
+     * next iteration of the event loop.
+     */
     @Test
     void a_duplicate_of_a_promise_with_a_chosen_value_leaves_the_state_unchanged() {
         Cluster cluster = Cluster.of(1, 2, 3);
@@ -188,7 +196,7 @@ class ReplicaRegressionTest {
         assertThat(cluster.replica(1).state()).isEqualTo(once);
     }
 
-    /** Runs node 1's campaign, and returns the undelivered promise from node 2 that would elect it. */
+    /** Runs node 1's campaign, and returns node 2's promise without delivering it. That promise would elect node 1. */
     private static Cluster.Flight promiseThatElects(Cluster cluster) {
         while (cluster.network.stream().noneMatch(flight -> flight.to() == 1 && flight.message() instanceof Promise)) {
             cluster.tick(1);

@@ -194,7 +194,7 @@ class ReplicaTest {
         return cluster;
     }
 
-    /** The mutant {@code watermark-any-ballot} of the TLA+ model. */
+    /** Covers the deliberate bug {@code watermark-any-ballot} of the TLA+ model. */
     @Test
     void a_watermark_applies_only_to_entries_of_the_senders_ballot() {
         Cluster cluster = Cluster.of(1, 2, 3);
@@ -244,7 +244,7 @@ class ReplicaTest {
         cluster.severed = flight -> flight.from() == 2 || flight.message() instanceof Accept;
         cluster.step(1, new Input.MayLead(false));
         cluster.step(1, new Input.MayLead(true));
-        cluster.elect(1); // Node 3 elects it.
+        cluster.elect(1); // Node 3 elects node 1.
         cluster.settle();
         assertThat(cluster.replica(1).ballot()).isNotEqualTo(((Accepted) late.message()).ballot());
         cluster.step(1, new Input.Received(2, late.message()));
@@ -253,7 +253,7 @@ class ReplicaTest {
                 .isZero();
     }
 
-    /** The mutant {@code no-step-down} of the TLA+ model. */
+    /** Covers the deliberate bug {@code no-step-down} of the TLA+ model. */
     @Test
     void a_leader_steps_down_immediately_if_it_learns_that_its_proposal_lost_to_another_value() {
         Cluster cluster = Cluster.of(1, 2, 3);
@@ -275,7 +275,7 @@ class ReplicaTest {
                 .noneMatch(flight -> flight.message() instanceof Accept);
     }
 
-    /** The mutant {@code cleared-is-empty} of the TLA+ model. */
+    /** Covers the deliberate bug {@code cleared-is-empty} of the TLA+ model. */
     @Test
     void a_slot_that_a_promise_reports_cleared_is_fetched_and_not_filled() {
         Cluster cluster = Cluster.of(1, 2, 3);
@@ -384,7 +384,7 @@ class ReplicaTest {
         cluster.step(2, new Input.Received(1, new Accept(new Ballot(1, 1), 1, value("a"), 0)));
         cluster.proposed.add(value("a"));
         cluster.step(2, new Input.Received(1, new Heartbeat(new Ballot(1, 1), 1, 0, 0)));
-        // Slot 3 is chosen, after a hole.
+        // Slot 3 is chosen, but there is a gap before it.
         cluster.step(2, new Input.Received(1, new Accept(new Ballot(1, 1), 3, value("c"), 3)));
         assertThatThrownBy(() -> cluster.step(2, new Input.Received(3, new CatchUpReply(3, List.of(value("b")), 3))))
                 .isInstanceOf(InvariantViolation.class)

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A protocol scenario in a text file. A line that starts with {@code "> "} is a command. The following lines that are
- * indented by four spaces are its output. All other lines are prose for the reader.
+ * A protocol scenario in a text file. A line that starts with {@code "> "} is a command. The command's output follows
+ * it, in lines that are indented by four spaces. All other lines are prose for the reader.
  */
 final class Scenario {
 
@@ -58,8 +58,8 @@ final class Scenario {
      * @param name the name of the scenario in error messages
      * @param text the scenario
      * @return the same scenario with the current output of its commands
-     * @throws AssertionError if a command is invalid or the core violates an invariant; the message includes the line
-     *     number
+     * @throws AssertionError if a command is invalid or the protocol violates an invariant; the message includes the
+     *     line number
      */
     static ScenarioResult execute(String name, String text) {
         ScenarioRunner runner = new ScenarioRunner();

@@ -31,8 +31,9 @@ final class ScenarioRunner {
     private static final Pattern LINK = Pattern.compile("(\\d+|\\*)->(\\d+|\\*)");
 
     /**
-     * With this seed no node's election timeout is close to T, so a follower does not campaign merely because the
-     * "campaign" command made it time out its leader.
+     * The "campaign" command ticks each follower until the follower considers its leader lost. With this seed, no
+     * node's randomized election timeout is close to the base timeout T, so those ticks do not make a follower start
+     * its own campaign.
      */
     private static final long JITTER_SEED = 11;
 
@@ -144,9 +145,9 @@ final class ScenarioRunner {
     }
 
     /**
-     * Ticks the followers until they time out their leader, and then ticks the given node until it has a quorum of
-     * pre-votes. Election and garbage collection messages sent during that time are dropped, unless they belong to this
-     * campaign.
+     * Ticks the followers until they consider their leader lost, and then ticks the given node until it has a quorum of
+     * pre-votes. Messages about elections or about dropping old slots from memory are discarded during that time,
+     * unless they belong to this campaign.
      */
     private void campaign(Node node) {
         List<Flight> before = List.copyOf(cluster().network);

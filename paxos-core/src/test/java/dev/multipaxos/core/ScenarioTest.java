@@ -31,8 +31,8 @@ class ScenarioTest {
     }
 
     /**
-     * {@return the source directory} Readers see, and updates must change, these files and not their copies on the
-     * class path.
+     * {@return the source directory} The copies on the class path are not used, because people read the source files,
+     * and an update must change the source files.
      */
     private static Path directory() {
         Path module = Path.of(System.getProperty("basedir", "")).toAbsolutePath();

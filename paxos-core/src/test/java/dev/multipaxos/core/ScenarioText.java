@@ -164,8 +164,8 @@ final class ScenarioText {
     }
 
     /**
-     * {@return a table of each slot's state on each server and the votes that each leader has counted} It is empty if
-     * no server has a slot.
+     * {@return a table of the slots} The table shows each slot's state on each server, and the votes that each leader
+     * has counted. It is empty if no server has a slot.
      */
     static List<String> slots(Cluster cluster) {
         long top = 0;

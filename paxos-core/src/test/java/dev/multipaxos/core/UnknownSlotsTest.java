@@ -154,7 +154,10 @@ class UnknownSlotsTest {
                 .isTrue();
     }
 
-    /** {@return the response to a Prepare from a node with the given durable state, after encoding and decoding} */
+    /**
+     * {@return the response that a node with the given durable state sends to a Prepare} The response is encoded and
+     * decoded again before it is returned.
+     */
     private List<Promise> answers(List<Entry> entries, List<Unknown> lost) throws WireException {
         Parameters wide = new Parameters(8_192, 16_384, 1, 5, 0, 1 << 20, 1 << 20, 1 << 20);
         Replica replica = new Replica(
@@ -175,7 +178,7 @@ class UnknownSlotsTest {
                 }
 
                 @Override
-                public void onEdge(Envelope from, ControlMessage controlMessage) {
+                public void onControlMessage(Envelope from, ControlMessage controlMessage) {
                     throw new AssertionError(controlMessage);
                 }
             });

@@ -83,8 +83,8 @@ class ZonesTest {
     }
 
     /**
-     * Checks that adding a member to a quorum yields a quorum. Only the complement of each phase-1 quorum then needs to
-     * be checked.
+     * Checks that adding a member to a quorum yields a quorum. Given this property, the test for quorum intersection
+     * needs to check only the complement of each phase-1 quorum.
      */
     private static void checkMonotonic(Configuration configuration, long some) {
         for (int i = 0; i < configuration.size(); i++) {
@@ -98,8 +98,8 @@ class ZonesTest {
     }
 
     /**
-     * Changes the members from 1 to 3 to 2 to 4, with all zone assignments. Member indexes (seats) are assigned once,
-     * and not in the order of the ids.
+     * Changes the members from {1, 2, 3} to {2, 3, 4}, with every possible assignment of zones. Each member gets its
+     * index once, and the indexes do not follow the order of the node ids.
      */
     @Test
     void the_quorums_of_a_slot_use_the_zones_of_the_configuration_that_governs_it() {
@@ -130,7 +130,7 @@ class ZonesTest {
         assertThat(voterSet.isPhase2Quorum(seats)).as("%s", deciding).isEqualTo(deciding.isPhase2Quorum(voters));
     }
 
-    /** Three zones of three: members 1 to 3, 4 to 6, 7 to 9. */
+    /** Creates a cluster of three zones, which contain members 1 to 3, 4 to 6, and 7 to 9. */
     private static Cluster nine() {
         Cluster cluster = new Cluster(
                 configuration(1, new int[] {0, 0, 0, 1, 1, 1, 2, 2, 2}, Quorums.majority(3)), Parameters.DEFAULT);

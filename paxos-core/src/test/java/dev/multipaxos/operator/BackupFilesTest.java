@@ -101,7 +101,8 @@ class BackupFilesTest {
     @Test
     void an_encrypted_backup_that_is_edited_and_given_valid_checksums_is_refused() throws IOException {
         Path file = samples(true).backup(10);
-        byte[] original = Files.readAllBytes(file); // Header, three parts, authenticated end, end.
+        // A header, three parts, an authenticated end marker and a plain one.
+        byte[] original = Files.readAllBytes(file);
         forge(file, original, parts -> {});
         assertThat(BackupReport.verify(file, KEYS).isIntact()).isTrue();
         List<Consumer<List<byte[]>>> edits = List.of(

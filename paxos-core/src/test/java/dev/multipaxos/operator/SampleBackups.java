@@ -21,7 +21,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the files of a backup directory without a cluster. The log time of slot N is N seconds. */
+/** Writes the files of a backup directory without running a cluster. The log time of slot N is N seconds. */
 record SampleBackups(BackupDirectory directory, @Nullable BackupKeys keys) {
     static final String SECRET = "card 4000-1234";
     static final BootstrapConfig FOUNDING =
@@ -56,7 +56,7 @@ record SampleBackups(BackupDirectory directory, @Nullable BackupKeys keys) {
         return log(first, last, slot -> new Value.Batch(slot * 1_000, Commands.encode(List.of())));
     }
 
-    /** Writes a part for each slot. */
+    /** Writes a log file with one part for each slot. */
     Path log(long first, long last, LongFunction<Value> values) throws IOException {
         try (OutputStream out = Files.newOutputStream(directory.log(first))) {
             BackupOutput log = new BackupOutput(out, header(true, first), BackupCipher.Key.current(keys));
@@ -72,7 +72,10 @@ record SampleBackups(BackupDirectory directory, @Nullable BackupKeys keys) {
                 .write(directory, header(false, 1), InstanceId.UNKNOWN, BackupCipher.Key.current(keys));
     }
 
-    /** Writes backups of slots 10 and 20, and the log from slot 11 to 30, confirmed at 60 seconds. */
+    /**
+     * Writes backups of slots 10 and 20, and the log from slot 11 to 30. The log is recorded as confirmed at 60
+     * seconds.
+     */
     void all() throws IOException {
         backup(10);
         log(11, 20);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how a node handles bugs in a state machine or its codecs. */
 class ApplicationMistakesTest {
 
-    /** Misbehaves in the way that the command names. */
+    /** Misbehaves in the way that the command specifies. */
     private static final class BuggyMachine implements StateMachine<String, Bytes> {
         private boolean interruptedBefore;
         private int applied;

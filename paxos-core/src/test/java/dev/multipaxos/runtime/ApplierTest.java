@@ -240,7 +240,7 @@ class ApplierTest {
             Thread other = new Thread(() -> apply.work(1));
             other.start();
             boolean told = false;
-            while (apply.executedUpTo() < id.slot() || !told) { // Each iteration imitates a turn of the event loop.
+            while (apply.executedUpTo() < id.slot() || !told) { // This loop imitates the event loop.
                 mailbox.clearPoke();
                 long executed = apply.executedUpTo();
                 told |= mailbox.drain().stream().anyMatch(Applier.Installed.class::isInstance);

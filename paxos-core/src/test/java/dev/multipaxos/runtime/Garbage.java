@@ -3,7 +3,7 @@ package dev.multipaxos.runtime;
 import java.lang.ref.WeakReference;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waits until an object has been garbage collected. If it never is, the test times out. */
+/** Waits until an object has been garbage collected. If the object is never collected, the test times out. */
 public final class Garbage {
 
     private Garbage() {}

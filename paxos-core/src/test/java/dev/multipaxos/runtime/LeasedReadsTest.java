@@ -53,7 +53,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests lease reads on the leader of three members, with a manual clock. */
+/** Tests lease reads on the leader of a three-member cluster. The test controls the clock. */
 class LeasedReadsTest {
 
     private static final class StatelessMachine implements StateMachine<Bytes, Bytes> {

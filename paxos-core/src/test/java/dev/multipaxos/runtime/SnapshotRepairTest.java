@@ -34,7 +34,7 @@ import java.io.InputStream;
 import java.lang.reflect.Proxy;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a node takes a snapshot to replace one that it has lost. */
+/** Tests the conditions under which a node takes a new snapshot to replace a lost snapshot. */
 class SnapshotRepairTest {
 
     private static final class StatelessMachine implements StateMachine<Bytes, Bytes> {

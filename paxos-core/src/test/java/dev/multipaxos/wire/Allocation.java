@@ -5,7 +5,7 @@ import java.lang.invoke.MethodHandles;
 
 /**
  * Reports the bytes that the current thread has allocated. It uses reflection because the module under test does not
- * read {@code jdk.management}.
+ * require the module {@code jdk.management}.
  */
 public final class Allocation {
     private static final MethodHandle BYTES = bytesOfCurrentThread();

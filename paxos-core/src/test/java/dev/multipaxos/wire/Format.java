@@ -44,7 +44,7 @@ public record Format(String name, Function<Samples, Object> sample, Function<Obj
         Object decode(Bytes bytes) throws WireException;
     }
 
-    /** Concatenates head and body, as a transport or a storage does. */
+    /** Concatenates head and body, as the transport and the storage layer do. */
     public static Bytes joined(Bytes head, Bytes body) {
         byte[] whole = new byte[head.length() + body.length()];
         System.arraycopy(head.array(), head.offset(), whole, 0, head.length());
@@ -199,7 +199,7 @@ public record Format(String name, Function<Samples, Object> sample, Function<Obj
             }
 
             @Override
-            public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+            public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
                 received.add(new Framed(envelope, controlMessage));
             }
         });

@@ -16,9 +16,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The fuzz target of {@code bin/nightly fuzz}, which passes bytes to every parser of this module. The coverage-guided
- * fuzzer searches for inputs that are not properly rejected and do not survive an encoding round trip. Every build runs
- * the same checks on the seeds and on earlier findings.
+ * The fuzz target of {@code bin/nightly fuzz}. The target passes bytes to every parser of this module. Each input must
+ * either be rejected properly or survive an encoding round trip, and the coverage-guided fuzzer searches for inputs
+ * that do neither. Every build runs the same checks on the seed inputs and on the inputs that the fuzzer has found
+ * earlier.
  */
 public final class FuzzedBytesTest {
 

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Compares an encoded example of every format with a golden file, so that a format change is visible in review. Every
- * line of the file must remain decodable permanently: lines may be added, but changing one requires a new {@link
+ * line of the file must remain decodable permanently: lines may be added, but changing a line requires a new {@link
  * Hello#PROTOCOL_VERSION}. {@code -Dgolden.update=true} regenerates the file.
  */
 class GoldenBytesTest {
@@ -114,8 +114,8 @@ class GoldenBytesTest {
     }
 
     /**
-     * {@return the format name of an example} The text before the first space names the format, and the rest names the
-     * case.
+     * {@return the format name of an example} In an example's name, the text before the first space is the format, and
+     * the rest identifies the case.
      */
     private static String formatOf(String example) {
         int blank = example.indexOf(' ');

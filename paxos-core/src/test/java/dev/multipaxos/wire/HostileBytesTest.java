@@ -19,8 +19,8 @@ class HostileBytesTest {
     private static final int CASES = 7_000;
 
     /**
-     * The bytes that a decoder may allocate for any input: for parsers, generated messages, and an exception with its
-     * stack trace.
+     * The number of bytes that a decoder may allocate regardless of the input's size. This amount covers parsers,
+     * generated messages, and an exception with its stack trace.
      */
     private static final long FIXED_BYTES_MAX = 16 << 10;
 
@@ -95,7 +95,7 @@ class HostileBytesTest {
         long bound = FIXED_BYTES_MAX + BYTES_PER_BYTE_MAX * bytes.length();
         long allocated = Long.MAX_VALUE;
         Object said = null;
-        // Retry if the bound is exceeded: the first execution of a code path links it, which allocates memory once.
+        // Retry if the bound is exceeded. The JVM links a code path when it first runs, and linking allocates memory.
         for (int i = 0; i < 3 && allocated > bound; i++) {
             long before = Allocation.bytes();
             said = decoded(format, which, bytes);

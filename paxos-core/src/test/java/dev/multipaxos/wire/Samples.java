@@ -213,7 +213,7 @@ final class Samples {
                 random.nextBoolean());
     }
 
-    /** {@return unknown ranges before and after the slots that a chunk covers} */
+    /** {@return ranges of lost slots, which lie before and after the slots that a chunk covers} */
     private List<Message.Unknown> unknown(long coveredFrom, long coveredTo) {
         List<Message.Unknown> unknown = new ArrayList<>();
         if (coveredFrom > 2 && random.nextInt(4) == 0) {

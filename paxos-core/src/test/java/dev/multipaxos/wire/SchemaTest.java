@@ -41,8 +41,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that the hand-written codecs conform to the schema: the generated classes read their output and produce input
- * that they can read.
+ * Tests that the hand-written codecs conform to the schema: the generated classes must be able to read the output of
+ * the hand-written codecs, and the hand-written codecs must be able to read the output of the generated classes.
  */
 public class SchemaTest {
     private static final Envelope ENVELOPE = new Envelope(-3, 1, 2, 3, 0x1122334455667788L, 4, 1L << 40);
@@ -72,7 +72,7 @@ public class SchemaTest {
     static List<Format> formats() {
         return Format.all().stream()
                 .filter(format -> !format.name().equals("Commands")) // Not encoded with protobuf.
-                // These and the next two use only generated code.
+                // The handshakes, Levels and Requirement use only generated code.
                 .filter(format -> !format.name().startsWith("hello."))
                 .filter(format -> !List.of("Levels", "Requirement").contains(format.name()))
                 .toList();

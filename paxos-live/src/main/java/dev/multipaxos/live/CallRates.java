@@ -15,7 +15,7 @@ final class CallRates {
      * Records the next sample of the counters.
      *
      * @return the rate since the previous sample, by range number. A range is omitted if its two samples are not
-     *     comparable: each host has its own counter, which resets on restart
+     *     comparable. That can happen because each host has its own counter, and a restart resets the counter
      */
     Map<Integer, Double> next(List<RangeStatus> ranges, long nanos) {
         Map<Integer, Double> rates = new HashMap<>();

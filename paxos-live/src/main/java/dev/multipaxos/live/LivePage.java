@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves a web page that shows a running cluster: the members, the leader and its ballot, the last slots of each
- * member's log with their votes, and elections as they happen. The page is read-only and does not contain commands.
- * While no browser has it open, it costs the node only a counter.
+ * member's log with their votes, and elections as they happen. The page is read-only and does not show the content of
+ * commands. While no browser has the page open, the only cost to the node is a counter.
  *
- * <p>An address is {@code PORT}, which is reachable only from this machine, or {@code HOST:PORT}. Port 0 selects any
- * free port. There is no authentication: any client that can connect can read the page. A page on {@code localhost}
- * responds only to requests that address it by a local name.
+ * <p>An address has the form {@code PORT} or {@code HOST:PORT}. With only a port, the page is reachable only from this
+ * machine. Port 0 selects any free port. There is no authentication: any client that can connect can read the page. A
+ * page on {@code localhost} responds only to requests that address it by a local name.
  *
- * <p>Thread-safe. Its threads do not keep the process alive.
+ * <p>Thread-safe. The page's threads do not keep the process alive.
  */
 public final class LivePage implements AutoCloseable {
     private final @Nullable MemberView member;
@@ -43,10 +43,10 @@ public final class LivePage implements AutoCloseable {
     /**
      * Starts a page that shows a node and the state reported by the pages of other members.
      *
-     * @param node a node in this process; the page may be closed before or after it
+     * @param node a node in this process; the page and the node may be closed in either order
      * @param address the listen address, such as {@code 8081}
-     * @param others the addresses of the other members' pages; state that a member does not report itself is shown as
-     *     second-hand
+     * @param others the addresses of the other members' pages; if a member does not report its own state, the page
+     *     marks that member's state as second-hand
      * @return the running page
      * @throws IllegalArgumentException if an address is malformed
      * @throws UncheckedIOException if the page cannot listen on the address
@@ -56,7 +56,7 @@ public final class LivePage implements AutoCloseable {
     }
 
     /**
-     * Starts a page that shows the state reported by the members' pages, in a process without a node.
+     * Starts a page in a process that has no node. The page shows the state that the members' pages report.
      *
      * @param address the listen address, such as {@code 8080}
      * @param members the addresses of the members' pages
@@ -83,7 +83,9 @@ public final class LivePage implements AutoCloseable {
         };
     }
 
-    /** Embeds each member's report as a separate string, so that a malformed one does not affect the others. */
+    /**
+     * Embeds each member's report as a separate string, so that a malformed report does not affect the other reports.
+     */
     private String cluster() {
         OtherPages.PendingPageResponses pendingPageResponses =
                 others.fetch(); // The requests run while this node's state is read.

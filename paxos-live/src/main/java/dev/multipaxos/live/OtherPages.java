@@ -72,8 +72,8 @@ final class OtherPages {
     }
 
     /**
-     * Resolves a host name that the HTTP client rejects to its current IP address. A slow lookup does not delay the
-     * requests to other pages.
+     * If the HTTP client would reject the page's host name, resolves that name to its current IP address. A slow lookup
+     * does not delay the requests to other pages.
      */
     private CompletableFuture<PageAddress> locate(PageAddress page) {
         if (page.fitsUri()) {

@@ -32,7 +32,7 @@ record PageAddress(String host, int port) {
                 host.startsWith("[") ? host.substring(1, host.length() - 1) : host, Integer.parseInt(written.group(2)));
     }
 
-    /** Returns whether a browser maps this host to its own machine, regardless of DNS. */
+    /** Returns whether a browser resolves this host to the machine that the browser runs on, regardless of DNS. */
     static boolean isLoopback(String host) {
         return LOOPBACK.matcher(host.toLowerCase(Locale.ROOT)).matches();
     }
@@ -42,8 +42,8 @@ record PageAddress(String host, int port) {
     }
 
     /**
-     * Resolves the host, which may block. As in browsers, {@code localhost} and its subdomains resolve to the loopback
-     * address.
+     * Resolves the host. This method may block. As in browsers, {@code localhost} and its subdomains resolve to the
+     * loopback address.
      */
     InetSocketAddress resolve() {
         return ("." + host).toLowerCase(Locale.ROOT).endsWith(".localhost")
@@ -51,14 +51,14 @@ record PageAddress(String host, int port) {
                 : new InetSocketAddress(host, port);
     }
 
-    /** {@return the same port at an IP address} */
+    /** {@return an address with the given IP address and this address's port} */
     PageAddress at(InetAddress address) {
         return new PageAddress(address.getHostAddress(), port);
     }
 
     /**
-     * Returns whether {@link URI} accepts the host. It rejects some names that DNS and Docker Compose allow, such as
-     * {@code orders_db_1}; its host is then null, and Java's HTTP client refuses it.
+     * Returns whether {@link URI} accepts the host. {@code URI} rejects some names that DNS and Docker Compose allow,
+     * such as {@code orders_db_1}. The URI's host is then null, and Java's HTTP client refuses the URI.
      */
     boolean fitsUri() {
         try {
@@ -69,7 +69,7 @@ record PageAddress(String host, int port) {
         }
     }
 
-    /** {@return the URI of a path at this address} Requires {@link #fitsUri}. */
+    /** {@return the URI of a path at this address} Call this method only if {@link #fitsUri} is true. */
     URI uri(String path) {
         return URI.create("http://" + this + path);
     }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A minimal HTTP server that serves one GET request per connection. An idle or slow browser does not block other
  * browsers: each connection has its own thread, and the oldest connection is closed when there are too many. The JDK's
- * HTTP server is not used because it can limit such browsers only through a process-wide setting.
+ * HTTP server is not used because it can limit idle or slow connections only through a process-wide setting.
  */
 final class PageServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PageServer.class);
@@ -192,14 +192,15 @@ final class PageServer implements AutoCloseable {
             Reply found = pages.apply(path);
             return found != null ? found : Reply.text(404, "Not found. The page is at /.");
         } catch (RuntimeException e) {
-            LOG.warn("failed to serve {}", path, e); // The path is one of this page's own, without the query.
+            LOG.warn("failed to serve {}", path, e); // The path is one that this page defines, and has no query string.
             return Reply.text(500, "Internal error. See the log for details.");
         }
     }
 
     /**
-     * Returns whether the Host header names this machine. This prevents DNS rebinding: a foreign site whose name
-     * resolves to this machine could otherwise read the page, because the browser would treat both as the same origin.
+     * Returns whether the Host header refers to this machine. This check prevents DNS rebinding. Without it, a foreign
+     * site whose name resolves to this machine could read the page, because the browser would treat the site and the
+     * page as the same origin.
      */
     private static boolean hasLocalHostHeader(List<String> lines) {
         List<String> hosts = new ArrayList<>();

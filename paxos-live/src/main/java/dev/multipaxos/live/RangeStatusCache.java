@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Caches the most recent status of the ranges. A query may take as long as the client's timeout, so {@link #poll} never
- * waits: it only starts a background refresh, one at a time. Queries are sent only as a result of that method.
- * Thread-safe; all state is guarded by this.
+ * waits: it only starts a background refresh. At most one refresh runs at a time. No query is sent unless {@code poll}
+ * is called. Thread-safe; all state is guarded by {@code this}.
  */
 final class RangeStatusCache implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RangeStatusCache.class);
@@ -76,8 +76,8 @@ final class RangeStatusCache implements AutoCloseable {
     }
 
     /**
-     * Stores a response. The counters are dated to the start of the query, because a query is only slow when it waits
-     * for unresponsive ranges.
+     * Stores a response. The counters are treated as samples from the start of the query. That time is accurate even
+     * for a slow query, because a query is slow only when it waits for unresponsive ranges.
      */
     private synchronized void answered(List<RangeStatus> answer) {
         Map<Integer, Double> perSecond = rates.next(answer, askedNanos);

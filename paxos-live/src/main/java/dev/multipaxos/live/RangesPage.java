@@ -10,14 +10,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves a read-only web page that shows the ranges: the start key, hosts, leader, requests and size of each, and
- * splits as they happen. The page calls {@link Ranges#status} at most once per second, and only while a browser has it
- * open. It requires {@code paxos-ranges}, which is not a transitive dependency of this module.
+ * Serves a read-only web page that shows the ranges. For each range, the page shows the start key, hosts, leader,
+ * requests and size. It also shows splits as they happen. The page calls {@link Ranges#status} at most once per second,
+ * and only while a browser has the page open. This class requires {@code paxos-ranges}, which is not a transitive
+ * dependency of this module.
  *
- * <p>Addresses have the same form as for {@link LivePage}, and there is no authentication either. The page shows no
- * values, but it does show the start key of each range.
+ * <p>Addresses have the same form as for {@link LivePage}. Like that page, this page has no authentication. The page
+ * shows no values, but it does show the start key of each range.
  *
- * <p>Thread-safe. Its threads do not keep the process alive.
+ * <p>Thread-safe. The page's threads do not keep the process alive.
  */
 public final class RangesPage implements AutoCloseable {
     private final String page = PageServer.resource("ranges.html");
@@ -32,13 +33,14 @@ public final class RangesPage implements AutoCloseable {
     /**
      * Starts a page that shows the ranges that a client is connected to.
      *
-     * @param client a client, which the application may also use; the page may be closed before or after it
+     * @param client a client, which the application may also use; the page and the client may be closed in either order
      * @param address the listen address, such as {@code 8080}
      * @return the running page
      * @throws IllegalArgumentException if the address is malformed
      * @throws UncheckedIOException if the page cannot listen on the address
      */
-    @SuppressWarnings("exports") // "requires transitive" would make every user of this module compile with ranges.
+    // "requires transitive" would make every user of this module need paxos-ranges to compile.
+    @SuppressWarnings("exports")
     public static RangesPage of(Ranges client, String address) {
         Objects.requireNonNull(client, "client");
         return new RangesPage(client::status, Objects.requireNonNull(address, "address"));

@@ -39,7 +39,10 @@ final class Browser implements AutoCloseable {
     private final WebSocket socket;
     private int lastRequestId;
 
-    /** {@return the executable that the system property {@code chromium} names, or else the first on the PATH} */
+    /**
+     * {@return the executable that the system property {@code chromium} specifies, or else the first Chromium
+     * executable on the PATH}
+     */
     static Optional<Path> program() {
         String named = System.getProperty("chromium", "");
         Stream<Path> onPath = Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))

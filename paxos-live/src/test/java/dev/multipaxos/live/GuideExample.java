@@ -4,7 +4,8 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.ranges.Ranges;
 
 /**
- * The examples of {@code docs/guide/live-page.md}, kept here so that they compile. The tests use free ports instead.
+ * The examples of {@code docs/guide/live-page.md}, kept here so that the compiler checks them. The tests use free ports
+ * instead of the ports in these examples.
  */
 final class GuideExample {
 

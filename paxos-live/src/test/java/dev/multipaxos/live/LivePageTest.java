@@ -34,7 +34,10 @@ class LivePageTest {
         }
     }
 
-    /** {@return the response of a closed page} It is empty whether the page refuses or closes the connection. */
+    /**
+     * {@return the response of a closed page} The response is empty, regardless of whether the page refuses the
+     * connection or closes it.
+     */
     private static String responseAfterClose(URI page) {
         try {
             return ask(page, "GET /", "localhost");
@@ -86,7 +89,7 @@ class LivePageTest {
                     .orElseThrow()
                     .status()
                     .node();
-            cluster.node(cut).close(); // No slot is then held by every member, so no slot is cleared.
+            cluster.node(cut).close(); // One member then lacks the new slots, so they stay in memory.
             leader.propose(5L).join();
             List<LogSlot> slots = leader.lastSlots(1).join();
             assertThat(slots).hasSize(1);

@@ -41,8 +41,8 @@ class RangesPageTest {
     }
 
     /**
-     * {@return ranges on five hosts} The start key of the second is markup, the third is splitting, the 700th does not
-     * respond, and the 900th has no leader.
+     * {@return ranges on five hosts} The second range has a start key that contains markup. The third range is
+     * splitting, the 700th does not respond, and the 900th has no leader.
      */
     static List<RangeStatus> ranges(int count) {
         return IntStream.range(0, count)

@@ -17,10 +17,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The clock of this machine with the bound that chrony reports. Thread-safe. */
+/** This machine's clock, combined with the error bound that chrony reports. Thread-safe. */
 final class Chrony implements IntervalClock {
 
-    /** With a wider bound, a timestamp could be further ahead of a range's log than the range accepts. */
+    /**
+     * The maximum error bound. With a wider bound, a timestamp could be so far ahead of a range's log time that the
+     * range would reject it.
+     */
     static final Duration BOUND_MAX = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(Chrony.class);
@@ -36,7 +39,10 @@ final class Chrony implements IntervalClock {
 
     private static final Duration SECOND = Duration.ofSeconds(1);
 
-    /** Covers the second before midnight that a leap may delete, and a clock that is off by {@link #BOUND_MAX}. */
+    /**
+     * The margin around a leap second. It allows for a deleted second before midnight, and for a clock that is off by
+     * {@link #BOUND_MAX}.
+     */
     private static final Duration LEAP_MARGIN = Duration.ofSeconds(4);
 
     // Column indexes in the output of chronyc.
@@ -46,7 +52,10 @@ final class Chrony implements IntervalClock {
     private static final int ROOT_DISPERSION = 11;
     private static final int LEAP_STATUS = 13;
 
-    /** The bound and both clock readings at the time chrony was queried, and any announced leap second. */
+    /**
+     * The result of querying chrony: the error bound, the readings of the wall clock and the monotonic clock at that
+     * time, and any announced leap second.
+     */
     private record Report(
             long boundNanos,
             Instant wall,
@@ -54,11 +63,12 @@ final class Chrony implements IntervalClock {
             @Nullable Leap leap) {}
 
     /**
-     * A leap second. Hosts apply it at slightly different moments, by a step or by slewing, so around it the interval
-     * must contain the time both with and without it.
+     * A leap second. Hosts apply a leap second at slightly different moments, by stepping or slewing their clocks.
+     * Around that moment, the interval must therefore contain both the time with the leap second applied and the time
+     * without it.
      *
      * @param midnight the end of the UTC day
-     * @param step how the clock moves: back for an inserted second, forward for a deleted one
+     * @param step how the clock moves: back for an inserted second, forward for a deleted second
      */
     private record Leap(Instant midnight, Duration step) {
 
@@ -77,8 +87,8 @@ final class Chrony implements IntervalClock {
         }
 
         /**
-         * {@return the error of a clock that has been stepped by the given amount, possibly because of this leap
-         * second}
+         * {@return the error of a clock that has been stepped by the given amount} This leap second may or may not have
+         * caused the step.
          */
         Duration error(Duration stepped) {
             return Collections.max(
@@ -113,7 +123,8 @@ final class Chrony implements IntervalClock {
             thread.setDaemon(true);
             thread.start();
         }
-        // The two clocks diverge when the time is set or the machine sleeps, and then either may be the correct one.
+        // The wall clock and the monotonic clock diverge when the time is set or the machine sleeps. Either clock may
+        // then be correct.
         long passed = nanos - last.nanos();
         Duration stepped = Duration.between(last.wall(), now).minusNanos(passed);
         Leap leap = last.leap();

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Implements {@link Groups} with real hosts and this process's clock and random numbers. Thread-safe. */
+/** Implements {@link Groups} with real hosts. Time and random numbers come from this process. Thread-safe. */
 final class HostGroups implements Groups, AutoCloseable {
 
     static final Duration DEADLINE = Duration.ofSeconds(10);
@@ -46,8 +46,8 @@ final class HostGroups implements Groups, AutoCloseable {
     }
 
     /**
-     * Creates a caller. An unbounded clock is ignored because it is no better than the hosts' clock. A bounded clock is
-     * read periodically to keep its interval narrow.
+     * Creates a caller. A clock without an error bound is ignored, because it is no better than the hosts' clock. A
+     * clock with an error bound is read periodically, so that the interval that it reports stays narrow.
      */
     Caller caller(IntervalClock clock, Duration deadline) {
         if (clock.isBounded()) {

@@ -5,16 +5,18 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A clock that knows its maximum error. Transactions and single reads are correct with any clock. A bounded clock also
- * guarantees that a view includes every result that any client received before the view began. To provide this, a
- * commit waits until its timestamp is certainly in the past, which takes the width of the interval. See {@code
- * docs/guide/ranges.md} for the guarantees of each clock.
+ * A clock that knows its maximum error. Transactions and single reads are correct with any clock. A bounded clock (a
+ * clock with a guaranteed maximum error) adds a guarantee for views, which are snapshot reads: a view includes every
+ * result that any client received before the view began. To provide this guarantee, a commit waits until its timestamp
+ * is certainly in the past. The wait lasts as long as the clock's interval is wide. See {@code docs/guide/ranges.md}
+ * for the guarantees of each clock.
  */
 @FunctionalInterface
 public interface IntervalClock {
 
     /**
      * A closed interval that contains the true time.
+     *
      * @param earliest the lower bound, inclusive
      * @param latest the upper bound, inclusive
      */
@@ -22,6 +24,7 @@ public interface IntervalClock {
 
         /**
          * Checks the order of the bounds.
+         *
          * @param earliest the lower bound, inclusive
          * @param latest the upper bound, inclusive
          * @throws IllegalArgumentException if {@code latest} is before {@code earliest}
@@ -35,8 +38,10 @@ public interface IntervalClock {
 
     /**
      * Reads the clock. This method may be called concurrently from any thread and must not block.
+     *
      * @return an interval that contained the true time at some moment during the call
-     * @throws RangesException.WrongClock if the time is currently unavailable; the operation that needs it then fails
+     * @throws RangesException.WrongClock if the time is currently unavailable; the operation that needs the time then
+     *     fails
      */
     Interval now();
 
@@ -50,7 +55,7 @@ public interface IntervalClock {
 
     /**
      * {@return the default clock, which needs no error bound and never delays a commit} Timestamps follow the hosts'
-     * clocks, or the highest timestamp that a client has seen if that is higher.
+     * clocks. If a client has already seen a higher timestamp, they continue from that timestamp instead.
      */
     static IntervalClock hybrid() {
         return new IntervalClock() {
@@ -70,6 +75,7 @@ public interface IntervalClock {
     /**
      * Returns a clock that assumes that this machine's clock is never off by more than a bound. The assumption is not
      * checked.
+     *
      * @param bound the maximum error, from zero to 2 s; each commit takes twice this duration
      * @return the clock
      * @throws IllegalArgumentException if the bound is out of range
@@ -86,11 +92,13 @@ public interface IntervalClock {
 
     /**
      * Returns a clock that gets its error bound from chrony. It runs {@code chronyc -c tracking} immediately, and then
-     * once per second while a server or client uses the clock. Between runs the bound grows by 200 µs per second; above
-     * 2 s, reading the clock fails. For a few seconds around a leap second the bound is one second wider.
+     * once per second while a server or client uses the clock. Between runs, the bound grows by 200 µs per second. If
+     * the bound exceeds 2 s, reading the clock fails. For a few seconds around a leap second the bound is one second
+     * wider.
+     *
      * @return the clock
-     * @throws RangesException.WrongClock if chronyc cannot be run, or reports that the clock is not synchronised, which
-     *     includes chrony's {@code local} mode
+     * @throws RangesException.WrongClock if chronyc cannot be run, or reports that the clock is not synchronised.
+     *     Chrony's {@code local} mode counts as not synchronised
      */
     static IntervalClock chrony() {
         return new Chrony(List.of("chronyc", "-c", "tracking"), Instant::now, System::nanoTime);

@@ -16,9 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link PaxosHost} that stores ranges. The servers of a cluster create the directory and the first range
- * automatically. Each server then maintains, splits and merges the ranges that it leads. Applications access the
- * servers through {@link Ranges}, from the same process or another. See {@code docs/guide/ranges.md}.
+ * A {@link PaxosHost} that stores ranges. A range is a group that stores a span of keys, and the directory is the group
+ * that maps keys to ranges. The servers of a cluster create the directory and the first range automatically. Each
+ * server then maintains, splits and merges the ranges that it leads. Applications access the servers through {@link
+ * Ranges}, either from a server's process or from another process. See {@code docs/guide/ranges.md}.
  *
  * <p>All methods may be called from any thread. Only {@link #close} blocks.
  */
@@ -37,15 +38,18 @@ public final class RangeServer implements AutoCloseable {
     /**
      * Creates a builder for a server.
      *
-     * @param host the configuration of the server's host; the group types for ranges are added to any that it already
-     *     has
+     * @param host the configuration of the server's host; the group types for ranges are added to the group types that
+     *     the configuration already has
      * @return a builder
      */
     public static Builder on(PaxosHost.Builder host) {
         return new Builder(Objects.requireNonNull(host, "host"));
     }
 
-    /** {@return the server's host, for its status and for {@link PaxosHost#spread} and {@link PaxosHost#retire}} */
+    /**
+     * {@return the server's host} Use the host to read its status, or to call {@link PaxosHost#spread} and {@link
+     * PaxosHost#retire}.
+     */
     public PaxosHost host() {
         return host;
     }
@@ -54,15 +58,18 @@ public final class RangeServer implements AutoCloseable {
      * Moves a replica of a range to another host while the range serves requests. May be called on any server.
      *
      * @param range the range number, as reported by {@link Ranges#status}
-     * @param from a host that has a replica of the range; it may be down
+     * @param from a host that has a replica of the range; this host may be down
      * @param to a host that has no replica of the range
-     * @return as {@link dev.multipaxos.PaxosGroup#move}
+     * @return a future that completes as described for {@link dev.multipaxos.PaxosGroup#move}
      */
     public CompletableFuture<Void> move(int range, int from, int to) {
         return host.group(types.ranges, GroupNames.of(range)).move(from, to);
     }
 
-    /** Stops the server and its host. The next leaders of its ranges resume any unfinished maintenance. */
+    /**
+     * Stops the server and its host. For each range that this server led, the next leader resumes any unfinished
+     * maintenance.
+     */
     @Override
     public void close() {
         groups.close();
@@ -89,8 +96,8 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Sets the clock, from which clients also get the time. The default is {@link IntervalClock#hybrid}. Views
-         * provide the guarantee of a bounded clock only once all servers have one.
+         * Sets the clock, from which clients also get the time. The default is {@link IntervalClock#hybrid}. Views get
+         * the additional guarantee of a bounded clock only after all servers have a bounded clock.
          *
          * @param clock the clock
          * @return this
@@ -102,7 +109,7 @@ public final class RangeServer implements AutoCloseable {
 
         /**
          * Sets the TLS configuration with which the server connects to hosts that use TLS. The server connects as a
-         * client, which must be authorized to propose and to read.
+         * client, and that client must be authorized to propose and to read.
          *
          * @param tls that client's identity and trusted certificates
          * @return this
@@ -113,7 +120,7 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Sets the number of replicas of the directory and of each new range. The default is three, or the number of
+         * Sets how many replicas the directory and each new range have. The default is three, or the number of
          * hosts if there are fewer.
          *
          * @param replicas 1 to 9
@@ -125,8 +132,9 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Sets the size above which a range splits. The default is 64 MiB. Two adjacent ranges merge only below a
-         * quarter of this size. A larger size means fewer ranges, but snapshots and splits delay each range for longer.
+         * Sets the size above which a range splits. The default is 64 MiB. Two adjacent ranges merge only if their size
+         * is below a quarter of this value. A larger size means fewer ranges, but snapshots and splits delay each range
+         * for longer.
          *
          * @param bytes heap usage, as counted by {@link RangeStatus#bytes}; at least 4 KiB
          * @return this
@@ -138,7 +146,7 @@ public final class RangeServer implements AutoCloseable {
 
         /**
          * Sets the load at which a range splits. The default is 20,000 requests per second for one minute. Two adjacent
-         * ranges merge only below a tenth of this rate.
+         * ranges merge only if their load is below a tenth of this rate.
          *
          * @param callsPerSecond reads and commits per second at the range's leader; positive
          * @param lasting how long the load must be sustained; positive
@@ -166,8 +174,9 @@ public final class RangeServer implements AutoCloseable {
          *
          * @return the running server, which keeps its process alive until it is closed
          * @throws PaxosException.InvalidConfiguration if a setting is invalid
-         * @throws PaxosException.StartFailed as {@link PaxosHost.Builder#start}
-         * @throws IllegalStateException if called a second time, because the host's builder already has the group types
+         * @throws PaxosException.StartFailed in the same cases as {@link PaxosHost.Builder#start}
+         * @throws IllegalStateException if called a second time, because the first call has already added the group
+         *     types to the host's builder
          */
         public RangeServer start() {
             check();
@@ -192,7 +201,10 @@ public final class RangeServer implements AutoCloseable {
             return new RangeServer(started, groups, types);
         }
 
-        /** A transfer whose chunk is rejected as too large could neither finish nor roll back. */
+        /**
+         * Checks the value size limit. A split or merge transfers keys in chunks. If a chunk were rejected as too
+         * large, the transfer could neither finish nor roll back.
+         */
         private static void checkLimits(Limits limits) {
             if (limits.valueBytes() < VALUE_BYTES_MIN) {
                 throw new PaxosException.InvalidConfiguration(List.of("Limits.valueBytes " + limits.valueBytes()

@@ -8,20 +8,22 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The status of a range, as reported by its leader, or by another replica if it has no leader. Later versions may add
- * components.
+ * The status of a range, as reported by its leader, or by another replica if the range has no leader. Later versions
+ * may add components to this record.
  *
  * @param range the range number, which is never reused
- * @param start the lowest key in human-readable form, {@code table/key}, in hex if it is not text; empty for the first
- *     range
+ * @param start the lowest key, in the human-readable form {@code table/key}. A key that is not text is shown in hex.
+ *     The value is empty for the first range
  * @param pinned whether {@link Ranges#split} set the start key
  * @param answers false if none of the range's hosts responded; all following components are then zero or empty
- * @param hosts the hosts of its replicas, in ascending order
+ * @param hosts the hosts of the range's replicas, in ascending order
  * @param leader the leader's host; 0 if there is no leader, in which case the range accepts no commits
- * @param bytes the approximate heap usage on each host, including the versions of the last minute
+ * @param bytes the approximate heap usage on each host, including the versions of values that were written in the last
+ *     minute
  * @param calls the number of reads and commits since the range was opened on the leader's host
- * @param held the number of transactions that hold keys in the range, capped at 1,024
- * @param decided the number of its commits that other ranges have yet to finish, capped at 1,024
+ * @param held the number of transactions that have locked keys in the range, capped at 1,024
+ * @param decided the number of commits that this range has coordinated and that other ranges have yet to finish, capped
+ *     at 1,024
  * @param transferring whether the range is splitting or merging
  */
 public record RangeStatus(

@@ -15,14 +15,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Defines a server's two group types and gives maintenance access to their groups on the host. Thread-safe. */
+/**
+ * Defines a server's two group types, the directory and the ranges. It also lets the maintenance tasks access the
+ * host's groups of these types. Thread-safe.
+ */
 final class RangeTypes {
 
     final GroupType<DirectoryMachine, Request, Answer> directory;
     final GroupType<RangeMachine, Request, Answer> ranges;
     private final int replicas; // 0 selects the host's default
 
-    /** Null while the host starts, which is when the first state machines are created. */
+    /** Null until the host has started. The first state machines are created before then. */
     private volatile @Nullable PaxosHost started;
 
     RangeTypes(IntervalClock clock, int replicas) {

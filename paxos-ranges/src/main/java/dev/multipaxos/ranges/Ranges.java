@@ -22,16 +22,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a sorted map that {@link RangeServer}s store in many groups. Transactions over any keys are strictly
- * serializable, regardless of clock accuracy. See {@code docs/guide/ranges.md}.
+ * A client of a sorted map. {@link RangeServer}s store the map in many groups, called ranges, each of which has a span
+ * of the keys. Transactions over any keys are strictly serializable, regardless of clock accuracy. See {@code
+ * docs/guide/ranges.md}.
  *
  * <p><b>Threads.</b> One client serves any number of threads. Each call blocks until it has a result, and runs the
  * given function on the calling thread. An interrupt ends the call with one of the failures below, and the interrupt
  * status stays set.
  *
  * <p><b>Failures</b> are {@link RangesException}s and {@link PaxosException}s. Nothing was written unless {@link
- * PaxosException#mayHaveBeenApplied} returns true; in that case the transaction takes effect atomically or not at all.
- * Within a transaction, any other read or write through the same client throws {@link IllegalStateException}.
+ * PaxosException#mayHaveBeenApplied} returns true; if it returns true, the transaction takes effect either completely
+ * or not at all. Within a transaction, a read or write that uses this client but bypasses the transaction throws {@link
+ * IllegalStateException}.
  */
 public final class Ranges implements AutoCloseable {
 
@@ -89,10 +91,12 @@ public final class Ranges implements AutoCloseable {
 
     /**
      * Runs a function as a transaction and retries it from the start after each conflict, so the function must have no
-     * side effects. An attempt that is going to fail may read inconsistent values; its result or exception is then
-     * discarded. Any other exception from the function propagates to the caller, and nothing is written.
+     * side effects. An attempt may read inconsistent values, but such an attempt fails, and its result or exception is
+     * discarded. If the function throws an exception after consistent reads, the exception propagates to the caller,
+     * and nothing is written.
      *
-     * @param work reads and writes at most 1,000,000 bytes in total, and scans at most 10,000 keys
+     * @param work the function to run; it may read and write at most 1,000,000 bytes in total, and scan at most 10,000
+     *     keys
      * @param <T> the result type
      * @return the result of the attempt that committed
      * @throws RangesException.Conflict if no attempt has committed by the deadline
@@ -109,7 +113,10 @@ public final class Ranges implements AutoCloseable {
         }
     }
 
-    /** A write that bypassed the transaction would repeat with each attempt, and a read would not be certified. */
+    /**
+     * Rejects calls that bypass the current transaction. Such a write would be repeated with each attempt, and such a
+     * read would not be checked for conflicts.
+     */
     void checkOutsideTransaction() {
         if (isInTransaction.get()) {
             throw new IllegalStateException(
@@ -151,10 +158,10 @@ public final class Ranges implements AutoCloseable {
 
     /**
      * Reads a consistent snapshot of all ranges. The view does not block writers, and the function runs once. The
-     * snapshot includes everything that this client has written or read; with a bounded clock, everything that any
-     * client has.
+     * snapshot includes everything that this client has written or read. With a bounded clock (see {@link
+     * IntervalClock}), the snapshot includes everything that any client has written or read.
      *
-     * @param work reads for up to 60 s
+     * @param work the function to run; it may read for up to 60 s
      * @param <T> the result type
      * @return the function's result
      * @throws RangesException.TooOld if the function reads for longer, or 32 MiB of a range are overwritten meanwhile
@@ -164,12 +171,12 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Reads a consistent, possibly stale snapshot of all ranges from the nearest replica of each. The snapshot may lack
-     * this client's own writes. With {@link IntervalClock#hybrid}, the age is inaccurate by up to the clock skew
-     * between the hosts.
+     * Reads a consistent, possibly stale snapshot of all ranges. Each range is read from its nearest replica. The
+     * snapshot may lack this client's own writes. With {@link IntervalClock#hybrid}, the snapshot's actual age may
+     * differ from its computed age by as much as the clock skew between the hosts.
      *
      * @param maxAge the maximum staleness, capped at 30 s
-     * @param work reads until the snapshot is 60 s old
+     * @param work the function to run; it may read until the snapshot is 60 s old
      * @param <T> the result type
      * @return the function's result
      * @throws RangesException.TooOld if the function reads for longer, or 32 MiB of a range are overwritten meanwhile
@@ -196,22 +203,22 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * {@return the status of all ranges, in key order} Queries each range, and waits until the deadline for one that
-     * does not respond.
+     * {@return the status of all ranges, in key order} This method queries each range. If a range does not respond, the
+     * method waits until the deadline.
      */
     public List<RangeStatus> status() {
         return await(rangeAdmin::describe, false).stream().map(RangeStatus::of).toList();
     }
 
     /**
-     * Splits a range at a key while it serves requests. The boundary remains until {@link #merge} removes it. This
-     * operation is idempotent.
+     * Splits a range at a key. The range keeps serving requests during the split. The boundary remains until {@link
+     * #merge} removes it. This operation is idempotent.
      *
      * @param table the key's table
-     * @param key the lowest key of the upper range; it need not have a value
+     * @param key the lowest key of the upper range; the key need not have a value
      * @param <K> the key type
-     * @throws PaxosException.OutcomeUnknown if the split takes more than five minutes or the hosts lack capacity; it
-     *     may still happen
+     * @throws PaxosException.OutcomeUnknown if the split takes more than five minutes or the hosts lack capacity; the
+     *     split may still happen
      */
     public <K> void split(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);
@@ -219,14 +226,14 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Merges the range that starts at a key into the preceding range while both serve requests. Does nothing if no
-     * range starts at the key.
+     * Merges the range that starts at the given key into the preceding range. Both ranges keep serving requests during
+     * the merge. Does nothing if no range starts at the key.
      *
      * @param table the key's table
      * @param key the lowest key of the upper range
      * @param <K> the key type
-     * @throws PaxosException.OutcomeUnknown if the merge takes more than five minutes or the hosts lack capacity; it
-     *     may still happen
+     * @throws PaxosException.OutcomeUnknown if the merge takes more than five minutes or the hosts lack capacity; the
+     *     merge may still happen
      */
     public <K> void merge(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);
@@ -255,8 +262,8 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Fails pending calls and stops the client's threads and connections, within one second. The hosts release any keys
-     * that its commits still hold. This method is idempotent.
+     * Fails pending calls and stops the client's threads and connections, within one second. The hosts unlock any keys
+     * that are still locked by this client's commits. This method is idempotent.
      */
     @Override
     public void close() {
@@ -289,7 +296,8 @@ public final class Ranges implements AutoCloseable {
 
         /**
          * Sets the timeout for one request, which is also how long a transaction or read keeps retrying. The default is
-         * 10 s. With less than 3 s, a call may fail on keys that a crashed client still holds.
+         * 10 s. If the timeout is below 3 s, a call may fail because a crashed client's transaction still locks the
+         * keys.
          *
          * @param deadline the timeout; positive
          * @return this
@@ -311,8 +319,9 @@ public final class Ranges implements AutoCloseable {
         }
 
         /**
-         * Sets a bounded clock, which saves the client from requesting the time from a host. Use it only if the hosts
-         * also have bounded clocks. By default, or if the clock is unbounded, the client uses the hosts' clock.
+         * Sets a clock with a guaranteed error bound, so that the client need not request the time from a host. Use it
+         * only if the hosts also have bounded clocks. By default, or if the clock is unbounded, the client uses the
+         * hosts' clock.
          *
          * @param clock the clock
          * @return this

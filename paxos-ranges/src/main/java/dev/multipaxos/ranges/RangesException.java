@@ -18,7 +18,7 @@ public abstract sealed class RangesException extends RuntimeException {
         /**
          * Reports a conflict.
          *
-         * @param message names the key of the last conflict
+         * @param message a message that includes the key of the last conflict
          */
         public Conflict(String message) {
             super(message);
@@ -26,8 +26,8 @@ public abstract sealed class RangesException extends RuntimeException {
     }
 
     /**
-     * The versions that a view needs have been garbage-collected: the view is 60 s old, or 32 MiB of a range have been
-     * overwritten since its snapshot. Continue in a new view.
+     * The old values that a view needs have been garbage-collected. Either the view is 60 s old, or 32 MiB of a range
+     * have been overwritten since the view's snapshot. Continue in a new view.
      */
     public static final class TooOld extends RangesException {
         private static final long serialVersionUID = 1;
@@ -35,7 +35,7 @@ public abstract sealed class RangesException extends RuntimeException {
         /**
          * Reports a view that has expired.
          *
-         * @param message gives the time of the view and the time of the range
+         * @param message a message that includes the time of the view and the time of the range
          */
         public TooOld(String message) {
             super(message);
@@ -49,7 +49,7 @@ public abstract sealed class RangesException extends RuntimeException {
         /**
          * Reports a clock that cannot be used.
          *
-         * @param message gives the clock's reading and the remedy
+         * @param message a message that includes the clock's reading and the remedy
          */
         public WrongClock(String message) {
             super(message);

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A map whose keys are ordered by their encoded bytes. Keys and values must not be null. A table is only a key
- * namespace: one transaction can use several tables, and a range may hold parts of several. See {@link Ranges} for
- * threading and failures.
+ * namespace: one transaction can use several tables, and a range may hold parts of several tables. See {@link Ranges}
+ * for threading and failures.
  *
  * @param <K> the key type
  * @param <V> the value type
@@ -39,7 +39,7 @@ public final class Table<K, V> {
     private final Codec<K> keys;
     private final Codec<V> values;
 
-    /** Each key is prefixed with the table name and a zero byte, which no name contains. */
+    /** Each key is prefixed with the table name and a zero byte. Table names never contain a zero byte. */
     final Span span;
 
     final @Nullable Cache cache;
@@ -84,7 +84,7 @@ public final class Table<K, V> {
 
     /**
      * Reads a key outside a transaction. The read sees every previously acknowledged transaction, except that a {@link
-     * #cached} table may miss the most recent ones.
+     * #cached} table may miss the most recent transactions.
      *
      * @param key the key
      * @return the value, or empty if the key has none
@@ -105,7 +105,7 @@ public final class Table<K, V> {
      *
      * @param key the key
      * @param value its value
-     * @throws IllegalArgumentException as {@link Transaction#put}
+     * @throws IllegalArgumentException in the same cases as {@link Transaction#put}
      * @throws IllegalStateException if called within a transaction
      */
     public void put(K key, V value) {
@@ -139,11 +139,13 @@ public final class Table<K, V> {
     }
 
     /**
-     * Returns this table with an in-process cache. {@link #get} reads from the cache, and sees every transaction that
-     * was acknowledged more than {@code maxAge} earlier or that wrote through the returned object. Transactions also
-     * read from the cache: a stale value causes a retry, never an incorrect commit. Scans and views bypass the cache.
+     * Returns this table with an in-process cache. {@link #get} reads from the cache. It sees every transaction that
+     * was acknowledged more than {@code maxAge} earlier. It also sees every transaction that wrote through the returned
+     * object. Transactions also read from the cache: a stale value causes a retry, never an incorrect commit. Scans and
+     * views bypass the cache.
      *
-     * @param maxAge the maximum staleness of a value returned by {@link #get}, by this process's monotonic clock
+     * @param maxAge the maximum staleness of a value returned by {@link #get}, as measured by this process's monotonic
+     *     clock
      * @param bytesMax the approximate maximum heap usage; the least recently used entries are evicted first
      * @return a handle to the same table with a new cache; keep it and reuse it
      * @throws IllegalArgumentException if the age or the size is not positive
@@ -168,7 +170,7 @@ public final class Table<K, V> {
     ByteString key(K key) {
         Bytes bytes = keys.encode(Objects.requireNonNull(key, "key"));
         ByteString own = checked(bytes, "key", Ranges.KEY_BYTES_MAX);
-        return ByteString.copyFrom(span.start().concat(own).toByteArray()); // A rope would be slow to compare.
+        return ByteString.copyFrom(span.start().concat(own).toByteArray()); // A flat copy is faster to compare.
     }
 
     ByteString value(V value) {

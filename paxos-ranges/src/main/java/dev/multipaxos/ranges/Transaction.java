@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt of {@link Ranges#transact}. Writes are buffered in this process until the function returns, and the
- * transaction's own reads see them. A scan sees the writes made before it started, and may or may not see later ones.
+ * transaction's own reads see them. A scan sees the writes that were made before the scan started, and may or may not
+ * see later writes.
  */
 public final class Transaction extends View {
 
@@ -57,7 +58,7 @@ public final class Transaction extends View {
      * @param table the key's table
      * @param key the key
      * @param <K> the key type
-     * @throws IllegalArgumentException as {@link #put}
+     * @throws IllegalArgumentException in the same cases as {@link #put}
      */
     public <K> void delete(Table<K, ?> table, K key) {
         checkUsable();

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed class View permits Transaction {
 
-    // Pages grow, so that a short scan reads little and a long scan needs few requests.
+    // The page size grows during a scan, so that a short scan reads little and a long scan needs few requests.
     private static final int FIRST_PAGE = 16;
     private static final int PAGE_MAX = 4_096;
 
@@ -63,7 +63,7 @@ public sealed class View permits Transaction {
     }
 
     /**
-     * Scans a table from a key to its end.
+     * Scans from the given key to the end of the table.
      *
      * @param table the table
      * @param from the start key, inclusive
@@ -117,7 +117,9 @@ public sealed class View permits Transaction {
         hasEnded = true;
     }
 
-    /** Iterates over the versions in a span. It never splits, so no other thread reads. */
+    /**
+     * Iterates over the versions in a span. This spliterator never splits, so no other thread reads through the view.
+     */
     private final class Pages implements Spliterator<Version> {
         private Span rest;
         private Iterator<Version> page = Collections.emptyIterator();

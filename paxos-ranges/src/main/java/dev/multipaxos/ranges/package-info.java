@@ -1,4 +1,4 @@
-/** A sorted map with transactions over many groups. See {@code docs/guide/ranges.md}. */
+/** A transactional sorted map whose keys are spread over many groups. See {@code docs/guide/ranges.md}. */
 @NullMarked
 package dev.multipaxos.ranges;
 

@@ -28,10 +28,12 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the client as applications use and misuse it. All tests share three servers, but each has its own tables. */
+/**
+ * Tests both correct and incorrect use of the client. All tests share three servers, but each test has its own tables.
+ */
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init") // The servers start before all tests.
+@SuppressWarnings("NullAway.Init") // The servers are started before the first test.
 class RangesTest {
 
     private Servers servers;

@@ -85,7 +85,8 @@ final class Servers implements AutoCloseable {
             }
             running.put(id, settings.apply(host).start());
         }
-        // An initial member follows no leader until the others have recorded its storage, so none may stop before then.
+        // An initial member follows no leader until the other initial members have recorded its storage id. No host may
+        // be stopped before then.
         if (ids.length >= 3) {
             for (int id : ids) {
                 await("the catalog has a leader", () -> get(id).host().status().catalogLeader() != 0);

@@ -12,7 +12,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/** Threads that transfer money between ten accounts and check the total, until this object is closed. */
+/**
+ * Runs threads that transfer money between ten accounts and check the total. The threads run until this object is
+ * closed.
+ */
 final class Transfers implements AutoCloseable {
 
     static final long TOTAL = 1_000;

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.core.DB;
 
-/** An error becomes the result of a command only if it is deterministic, so that every member gets the same error. */
+/** Tests that only a deterministic error, which every member gets alike, becomes the result of a command. */
 class ApplyErrorsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private Path directory;

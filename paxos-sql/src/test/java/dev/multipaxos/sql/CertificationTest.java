@@ -15,7 +15,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests transactions whose data changes between their speculative run and their slot in the log. */
+/**
+ * Tests transactions whose data changes after they have run speculatively, but before they are applied from the log.
+ */
 class CertificationTest {
     private final List<List<Request>> log = new ArrayList<>();
     private Path directory;
@@ -131,7 +133,8 @@ class CertificationTest {
     @Test
     void a_transaction_that_ran_against_an_older_schema_conflicts() {
         Rehearsed<Long> old = member.rehearse(sql -> sql.update("INSERT INTO t VALUES(3, 3)"));
-        member.migrate("2", "CREATE TABLE a(id INTEGER PRIMARY KEY, v INTEGER)"); // This changes the table number of t.
+        // Creating table a changes the number of table t.
+        member.migrate("2", "CREATE TABLE a(id INTEGER PRIMARY KEY, v INTEGER)");
         assertThat(execute(old).getConflict()).isEqualTo("the schema has changed");
         assertThat(member.query("SELECT id FROM a")).isEmpty();
     }

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Overlapping readers prevent neither the journal nor SQLite's WAL from being truncated. */
+/** Tests that the journal and SQLite's WAL can be truncated even if readers overlap in time. */
 class CheckpointsTest {
     private static final int SLOTS_MAX = 400;
 

@@ -20,12 +20,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Simulates a crash and a power loss at every crash point. The database must recover and then match one that did not
- * crash.
+ * Simulates a crash and a power loss at every crash point. The database must recover and then match a database that did
+ * not crash.
  */
 class CrashTest {
 
-    /** The files at a crash point. After a power loss, each WAL keeps at least its content at the last fsync. */
+    /**
+     * A copy of the files at a crash point. After a power loss, each WAL keeps at least the content that it had at the
+     * last fsync.
+     */
     private record Copy(String moment, Path directory, long durableSlot, Map<String, byte[]> forced) {}
 
     @TempDir

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** DROP TABLE never changes the rows of the remaining tables. */
+/** Tests that DROP TABLE never changes the rows of the remaining tables. */
 class DroppedParentsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private LocalMember member;

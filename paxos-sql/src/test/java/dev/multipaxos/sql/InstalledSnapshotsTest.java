@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member that has installed a snapshot behaves like the member that created it. */
+/** Tests that a member that has installed a snapshot behaves like the member that created the snapshot. */
 class InstalledSnapshotsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private Path directory;

@@ -22,7 +22,8 @@ class LargeMigrationsTest {
             member.transact(
                     sql -> sql.update("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 30000)"
                             + " INSERT INTO t SELECT i, i FROM n"));
-            // This costs 1,000 instructions per row and avoids a large, slow table.
+            // This expression costs 1,000 SQLite instructions per row, so the test does not need a large table, which
+            // would be slow.
             String sum = "v" + " + v".repeat(500);
             assertThatThrownBy(() -> member.transact(sql -> sql.queryLong("SELECT sum(" + sum + ") FROM t")))
                     .hasMessageContaining("exceeds the work that a member may do");

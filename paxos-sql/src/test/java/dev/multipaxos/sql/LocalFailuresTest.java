@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A failure on a single member must not become a command's result, because the other members would return a different
- * one.
+ * result.
  */
 class LocalFailuresTest {
     private static final String TABLE = "CREATE TABLE t(id INTEGER PRIMARY KEY, v)";

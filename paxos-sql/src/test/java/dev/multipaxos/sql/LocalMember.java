@@ -17,10 +17,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A member's database without a node. The test owns the log and decides when each member applies it. */
+/**
+ * A member's database, running without a Paxos node. The test keeps the log and decides when each member applies the
+ * log's commands.
+ */
 final class LocalMember implements AutoCloseable {
 
-    /** The log time of every slot, which is long before any test runs. */
+    /** The log time of every slot. This instant lies far in the past. */
     static final Instant LOG_TIME = Instant.EPOCH;
 
     record At(long slot, Instant logTime) implements StateMachine.Context {}

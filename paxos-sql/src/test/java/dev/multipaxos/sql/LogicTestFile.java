@@ -23,7 +23,7 @@ record LogicTestFile(List<Record> records) {
      * @param fails whether the statement must fail
      * @param types the type of each result column: T, I or R
      * @param sort {@code nosort}, {@code rowsort} or {@code valuesort}
-     * @param expected the values, or their number and hash
+     * @param expected the expected values, or the count and the hash of those values
      */
     record Record(String sql, boolean isQuery, boolean fails, String types, String sort, List<String> expected) {}
 

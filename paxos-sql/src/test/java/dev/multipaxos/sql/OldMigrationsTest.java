@@ -20,7 +20,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.sqlite.SQLiteConnection;
 
-/** Migrations that a trial run refuses today, but that the logs of earlier versions contain. */
+/**
+ * Tests migrations that can occur in logs written by earlier versions. The current version refuses these migrations in
+ * the trial run that precedes a proposal.
+ */
 class OldMigrationsTest {
     private static final String TABLE = "CREATE TABLE Offer(id INTEGER PRIMARY KEY, ends TEXT)";
 
@@ -39,7 +42,7 @@ class OldMigrationsTest {
         member.close();
     }
 
-    /** Appends the second migration to the log without the checks of a trial run. */
+    /** Appends the second migration directly to the log, bypassing the checks that a trial run makes. */
     private Answer applyUnchecked(String first, String... statements) throws SQLException {
         try (Connection empty = Connections.inMemory()) {
             for (SqlText statement : SqlText.statements(first)) {

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A caller gets its result before the slot's SQLite transaction commits, but its next read must still see the write.
+ * A caller gets the result of a write before SQLite has committed the slot that contains the write. The caller's next
+ * read must nevertheless see the write.
  */
 class OwnWritesTest {
 

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Three members at different log positions run random transactions. They must match each other and a standalone SQLite
- * database.
+ * Three members at different log positions run random transactions. The members' databases must match each other, and
+ * must also match a standalone SQLite database.
  */
 class RandomTransactionsTest {
     private static final int SLOTS = 120;

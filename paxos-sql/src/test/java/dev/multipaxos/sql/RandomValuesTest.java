@@ -21,8 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Writes unusual values to unusual tables. Transactions run sequentially, so they must not conflict. The rows must
- * match those of a standalone SQLite database, also on a second member that only applies the log.
+ * Writes unusual values to unusual tables. Transactions run sequentially, so they must not conflict. The resulting rows
+ * must match the rows in a standalone SQLite database. A second member, which only applies the log, must have the same
+ * rows.
  */
 class RandomValuesTest {
     private static final int STATEMENTS = 120;
@@ -66,7 +67,7 @@ class RandomValuesTest {
             new byte[] {'a'},
             new byte[] {(byte) 0xff, 0});
 
-    /** Each table has the columns a, b and c. The key is either a, or a and b. */
+    /** Each table has the columns a, b and c. The primary key is either column a alone, or columns a and b together. */
     private static final List<String> TABLES = List.of(
             "CREATE TABLE t(a INTEGER PRIMARY KEY, b TEXT, c)",
             "CREATE TABLE t(a INTEGER PRIMARY KEY DESC, b NUMERIC, c REAL UNIQUE)",

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * SQL that cannot be replicated or would make replicas diverge is refused, with advice. All other SQL behaves as in
- * SQLite.
+ * Tests that SQL is refused if it cannot be replicated or would make replicas diverge. The error message gives advice.
+ * All other SQL behaves as in SQLite.
  */
 class RefusalsTest {
     private final List<List<Request>> log = new ArrayList<>();

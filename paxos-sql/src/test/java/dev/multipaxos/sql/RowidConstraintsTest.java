@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A migration cannot add a constraint that reads a rowid which differs between members. */
+/** Tests that a migration cannot add a constraint on a rowid if that rowid can differ between members. */
 class RowidConstraintsTest {
 
     private static void migrate(String script) throws SQLException {

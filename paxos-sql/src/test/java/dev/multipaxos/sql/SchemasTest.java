@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Schemas that could make members diverge or stop are refused in any spelling. Harmless schemas that look similar are
- * accepted.
+ * Tests that a schema is refused if it could make members diverge or stop, however its SQL is written. Harmless schemas
+ * that look similar are accepted.
  */
 class SchemasTest {
     private final List<List<Request>> log = new ArrayList<>();

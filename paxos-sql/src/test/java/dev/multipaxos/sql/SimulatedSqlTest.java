@@ -37,7 +37,9 @@ class SimulatedSqlTest {
 
     private static Request schema = Request.getDefaultInstance();
 
-    /** Creates the migration command with a trial run on a member, as in production. */
+    /**
+     * Creates the migration command in the same way as production code does: by trying the migration out on a member.
+     */
     @BeforeAll
     static void rehearse(@TempDir Path directory) throws IOException {
         try (LocalMember member = new LocalMember(directory, new ArrayList<>())) {
@@ -52,7 +54,10 @@ class SimulatedSqlTest {
         }
     }
 
-    /** The state machine with checkpoints at fixed slots instead of on a timer, so that a seed is reproducible. */
+    /**
+     * Wraps the state machine and triggers its checkpoints at fixed slots instead of on a timer, so that a seed always
+     * produces the same run.
+     */
     private static final class Stepped implements DurableStateMachine<Request, Answer>, AutoCloseable {
         private final SqlStateMachine machine;
 
@@ -104,7 +109,10 @@ class SimulatedSqlTest {
         }
     }
 
-    /** Generates write sets like those of real transactions. Some match the current rows and others conflict. */
+    /**
+     * Generates write sets that resemble the write sets of real transactions. Some of them match the current rows, and
+     * others cause conflicts.
+     */
     private static final class Rows implements Workload<Request, Answer> {
 
         @Override

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a remote client over TCP against a member with file storage. */
+/** Tests a remote client that connects over TCP to a member. The member uses file storage. */
 class SqlClientTest {
     private SqlDatabase database;
     private SqlClient client;

@@ -28,9 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs sqllogictest files through the log of two members and on a standalone SQLite database, and compares the results.
- * Enable it with {@code -Dsqllogictest=DIRECTORY}. On both sides, a table without a primary key gets one, and refused
- * statements are skipped. Refusals are counted by reason.
+ * Runs sqllogictest files on two members that share a log, and also on a standalone SQLite database, and compares the
+ * results. Enable this test with {@code -Dsqllogictest=DIRECTORY}. The test adds a primary key to every table that has
+ * none, both on the members and in the standalone database. A statement that the members refuse is also skipped in the
+ * standalone database. Refusals are counted by reason.
  */
 @Tag("long")
 class SqlLogicTest {
@@ -128,8 +129,8 @@ class SqlLogicTest {
     }
 
     /**
-     * {@return the statement, with a primary key added to a table that has none, or an explicit column list added to an
-     * INSERT}
+     * {@return the adapted statement} If the statement creates a table without a primary key, a key column is added. If
+     * the statement inserts into such a table, an explicit column list is added.
      */
     private static String withKey(String sql, Connection plain) throws SQLException {
         SqlText text = SqlText.statements(sql).get(0);

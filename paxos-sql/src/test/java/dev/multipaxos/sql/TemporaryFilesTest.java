@@ -19,7 +19,10 @@ class TemporaryFilesTest {
 
     private final List<List<Request>> log = new ArrayList<>();
 
-    /** Finds SQLite's temporary files by their descriptors, because SQLite unlinks them right after opening them. */
+    /**
+     * Finds SQLite's temporary files through the open file descriptors. A directory listing would miss these files,
+     * because SQLite unlinks each file right after opening it.
+     */
     private static List<Path> temporaryFiles() {
         List<Path> files = new ArrayList<>();
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(OPEN_FILES)) {

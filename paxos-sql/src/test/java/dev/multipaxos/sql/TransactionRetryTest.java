@@ -33,8 +33,8 @@ class TransactionRetryTest {
     }
 
     /**
-     * Runs a transaction. A competing transaction commits after each of its first {@code disturbances} speculative
-     * runs.
+     * Runs a transaction with retries. Each attempt begins with a speculative run. In the first {@code disturbances}
+     * attempts, a competing transaction commits right after that run.
      */
     private long run(int disturbances, SqlTransaction<Long, ?> transaction, SqlTransaction<Long, ?> others) {
         List<Rehearsed<Long>> rehearsed = new ArrayList<>();

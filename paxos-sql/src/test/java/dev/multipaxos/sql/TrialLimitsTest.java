@@ -16,7 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.sqlite.Function;
 
-/** The limits of a trial run on a member with a small heap, with a clock and a disk that the test controls. */
+/**
+ * Tests the limits that apply while a member runs a transaction speculatively. The member has a small heap, and the
+ * test controls the clock and the free disk space.
+ */
 class TrialLimitsTest {
     private static final long HEAP_BYTES = 16 << 20;
     private static final String NUMBERS =

@@ -45,8 +45,8 @@ final class Trio implements AutoCloseable {
     }
 
     /**
-     * Waits until bootstrap is complete on all members. If an initial member stops earlier, the others wait for it,
-     * even if commands have already been applied.
+     * Waits until bootstrap is complete on all members. If an initial member stops before bootstrap is complete, the
+     * other members wait for that member, even if commands have already been applied.
      */
     void awaitBootstrap() {
         long begunNanos = System.nanoTime();

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A statement's results and changes are limited in size, and a statement that throws has no effect. */
+/**
+ * Tests that the size of a statement's results and of its changes is limited, and that a statement that throws an
+ * exception has no effect.
+ */
 class WorkLimitTest {
     private final List<List<Request>> log = new ArrayList<>();
     private LocalMember member;

@@ -42,34 +42,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link DurableStorage} in a directory on a local disk. One journal (write-ahead log) serves all groups; it consists
- * of segment files with a chained CRC-32C.
+ * A {@link DurableStorage} in a directory on a local disk. One journal (write-ahead log) serves all groups. The journal
+ * consists of segment files, in which the CRC-32C of each record also covers the CRC of the previous record.
  *
- * <p>The directory is created if it does not exist, and formatted if it is empty. Only one storage can use it at a
- * time. {@code docs/internals/storage.md} describes the format, and {@code docs/guide/errors.md} the errors.
+ * <p>The directory is created if it does not exist, and formatted if it is empty. Only one {@code FileStorage} can use
+ * the directory at a time. {@code docs/internals/storage.md} describes the format, and {@code docs/guide/errors.md}
+ * describes the errors.
  *
  * <p><b>Threads.</b> The rules of {@link DurableStorage} apply. The appending thread must not be interrupted, because
- * an interrupt closes the file and fails the storage; the reading thread may be. Three background threads end with
- * {@link #close}: {@code paxos-storage-spare} preallocates segments, {@code paxos-storage-remove} deletes trimmed
- * segments and replaced snapshots, and {@code paxos-storage-scrub} searches for corruption.
+ * an interrupt closes the file, and the storage then fails. Interrupting the reading thread is allowed. Three
+ * background threads run until {@link #close} is called: {@code paxos-storage-spare} preallocates segments, {@code
+ * paxos-storage-remove} deletes trimmed segments and replaced snapshots, and {@code paxos-storage-scrub} searches for
+ * corruption.
  *
- * <p><b>Errors.</b> A failed write or fsync is permanent, and every later call throws the same exception. There is no
- * retry, because a successful fsync after a failed one does not prove that the earlier data is durable. Restart the
- * process.
+ * <p><b>Errors.</b> If a write or an fsync fails, the storage fails permanently, and every later call throws the same
+ * exception. The operation is not retried: once an fsync has failed, a later successful fsync does not prove that the
+ * earlier data is durable. Restart the process.
  */
 public final class FileStorage implements DurableStorage {
     /** The default size of a segment, 64 MiB. */
     public static final int SEGMENT_BYTES_DEFAULT = 64 * 1024 * 1024;
 
-    /** The smallest size of a segment, 16 KiB, of which the header takes half. */
+    /** The minimum size of a segment, 16 KiB. The segment header takes up half of this size. */
     public static final int SEGMENT_BYTES_MIN = Segment.BYTES_MIN;
 
-    /** The largest segment, 1 GiB. */
+    /** The maximum size of a segment, 1 GiB. */
     public static final int SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
 
     /**
-     * The largest size of a record's head and body, 512 MiB. A record that exceeds the segment size gets a segment of
-     * its own.
+     * The maximum combined size of a record's head and body, 512 MiB. A record that exceeds the segment size gets a
+     * segment of its own.
      */
     public static final int RECORD_BYTES_MAX = RecordLayout.RECORD_BYTES_MAX;
 
@@ -108,7 +110,7 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Creates a storage for a directory. The disk is not accessed before {@link #open}.
+     * Creates a {@code FileStorage} for a directory. The disk is not accessed before {@link #open} is called.
      *
      * @param directory the directory, which is created if it does not exist. It must be on a local disk, because a
      *     network file system may break the lock and the guarantees of fsync
@@ -119,12 +121,13 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Creates a storage that encrypts its journal and snapshots. Existing files are not rewritten; each file records
-     * whether it is encrypted, and with which key. {@code docs/guide/encryption.md} describes which data stays
-     * unencrypted, and how to rotate keys.
-     * @param directory as in {@link #at(Path)}
-     * @param keys the keys of the existing files, and the key for new files. If a key is missing or differs from the
-     *     one that a file was written with, {@link #open} fails without modifying any file
+     * Creates a {@code FileStorage} that encrypts its journal and snapshots. Existing files are not rewritten; each
+     * file records whether it is encrypted, and with which key. {@code docs/guide/encryption.md} describes which data
+     * stays unencrypted, and how to rotate keys.
+     *
+     * @param directory the data directory, as described in {@link #at(Path)}
+     * @param keys the keys of the existing files, and the key for new files. If the key of a file is missing, or is not
+     *     the key with which the file was written, {@link #open} fails without modifying any file
      * @return the storage
      */
     public static FileStorage at(Path directory, StorageKeys keys) {
@@ -138,10 +141,11 @@ public final class FileStorage implements DurableStorage {
 
     /**
      * Makes the storage refuse files that are not encrypted. Without this setting, a storage with keys also reads
-     * unencrypted files. That lets an existing member turn on encryption, but also lets an attacker without the key
-     * supply a snapshot. Enable this setting once {@link EncryptionStatus#isRotationFinished} is true. {@link #open}
-     * then fails without modifying any file if a segment or a snapshot is not encrypted, or if no key is specified for
-     * new files.
+     * unencrypted files. Reading them allows an existing member to turn on encryption. However, it also allows an
+     * attacker to supply an unencrypted snapshot without knowing the key. Enable this setting once {@link
+     * EncryptionStatus#isRotationFinished} is true. With this setting, {@link #open} fails if a segment or a snapshot
+     * is not encrypted, or if no key is specified for new files. No file is modified in that case.
+     *
      * @return an unopened storage with this setting
      * @throws IllegalStateException if the storage was created without keys
      */
@@ -150,11 +154,12 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Creates a storage on a custom disk, for simulators. It scrubs only when {@link #scrubStep} is called.
+     * Creates a {@code FileStorage} on a custom disk. This method is intended for simulators. The storage scrubs
+     * (checks its files for corruption) only when {@link #scrubStep} is called.
      *
      * @param disk the disk
      * @param background runs background tasks, possibly on the calling thread
-     * @param random generates the ids of storages and segments
+     * @param random generates storage ids and segment ids
      * @return the storage
      */
     @SuppressWarnings("exports") // The disk interface is exported only to the test kit.
@@ -163,11 +168,11 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Reads a directory without modifying it, for tools.
+     * Reads a directory without modifying it. This method is intended for tools.
      *
      * @param disk the directory
      * @param visitor receives the content
-     * @return false if the directory is not a storage; the visitor is then not called
+     * @return false if the directory is not a node's data directory; the visitor is then not called
      * @throws IOException if the directory cannot be read
      */
     @SuppressWarnings("exports") // The disk interface is exported only to the test kit.
@@ -181,7 +186,7 @@ public final class FileStorage implements DurableStorage {
      * @param disk the directory
      * @param keys the keys of some or all files
      * @param visitor receives the content
-     * @return false if the directory is not a storage; the visitor is then not called
+     * @return false if the directory is not a node's data directory; the visitor is then not called
      * @throws IOException if the directory or the keys cannot be read
      */
     @SuppressWarnings("exports") // The disk interface is exported only to the test kit.
@@ -190,7 +195,7 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Checks whether a node uses a directory, for tools.
+     * Checks whether a node is currently using a directory. This method is intended for tools.
      *
      * @param disk the directory
      * @return whether the directory is locked
@@ -202,9 +207,9 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Sets the size of new journal segments. The default is 64 MiB. The volume must have space for six segments. Larger
-     * segments are started less often, and smaller ones reserve less space, which is up to four segments. Existing
-     * segments keep their size.
+     * Sets the size of new journal segments. The default is 64 MiB. The volume must have space for six segments. With
+     * larger segments, the journal starts a new segment less often. With smaller segments, less disk space is reserved
+     * in advance, because the storage reserves the space of up to four segments. Existing segments keep their size.
      *
      * @param segmentBytes the size in bytes, a multiple of 4,096 from {@link #SEGMENT_BYTES_MIN} to {@link
      *     #SEGMENT_BYTES_MAX}
@@ -216,13 +221,13 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Sets how fast and how often closed segments and snapshots are read to detect corruption. Corruption is logged
-     * with its file and offset, and reported to the listener from {@link #watch}. Higher rates find it sooner and cost
-     * more disk bandwidth. The default is 4 MiB per second, once a day.
+     * Configures scrubbing, which reads the snapshots and the inactive segments in the background to detect corruption.
+     * Corruption is logged with its file and offset, and is reported to the listener that was passed to {@link #watch}.
+     * A higher rate finds corruption sooner, but uses more disk bandwidth. The default is 4 MiB per second, once a day.
      *
      * @param bytesPerSecond the maximum read rate, averaged over one second; 0 disables scrubbing
-     * @param interval the time between two rounds, and between the start, which reads all data itself, and the first
-     *     round
+     * @param interval the time between two rounds of scrubbing. The first round also begins this long after startup,
+     *     because startup has already read all data
      * @return an unopened storage with this setting
      * @throws IllegalArgumentException if the rate is negative, or the interval is not positive
      */
@@ -231,14 +236,16 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Sets the thresholds for low and exhausted disk space. The defaults are 16 and 4 segments, which is 1 GiB and 256
-     * MiB with the default segment size, and less on a small volume.
+     * Sets the thresholds for low and exhausted disk space. By default, the thresholds are the size of 16 segments and
+     * of 4 segments, respectively. With the default segment size, these are 1 GiB and 256 MiB. On a small volume, the
+     * defaults are lower.
      *
-     * @param warnBytes below this free space the node warns ({@link DiskSpace.Level#LOW}); a higher value gives
-     *     operators more time
-     * @param stopBytes below this free space the node accepts no values and does not lead ({@link
-     *     DiskSpace.Level#FULL}), until free space is halfway back to {@code warnBytes}. It must cover the writes in
-     *     flight, two segments and a snapshot; a higher value leaves more space unused
+     * @param warnBytes if fewer bytes than this are free, the node warns ({@link DiskSpace.Level#LOW}); a higher value
+     *     gives operators more time
+     * @param stopBytes if fewer bytes than this are free, the node accepts no values and does not lead ({@link
+     *     DiskSpace.Level#FULL}), until free space has risen halfway from {@code stopBytes} to {@code warnBytes}. The
+     *     value must leave room for the writes in flight, two segments and a snapshot. A higher value leaves more space
+     *     unused
      * @return an unopened storage with this setting
      * @throws IllegalArgumentException if {@code stopBytes} is not positive, or {@code warnBytes} is not above it
      */
@@ -300,7 +307,7 @@ public final class FileStorage implements DurableStorage {
         }
     }
 
-    /** Locks the directory. From here on {@link #close} has resources to release. */
+    /** Locks the directory. Once the lock is taken, {@link #close} has resources to release. */
     private synchronized void lock() throws StorageException {
         try {
             disk.createDirectory();
@@ -343,7 +350,8 @@ public final class FileStorage implements DurableStorage {
             trimmer = new Trimmer(opened, index, opened(backgroundDeleter), made);
             scrubber = new Scrubber(disk, index, opened(snapshots), opened.owner(), listener);
             opened(scrubber).start(options.scrubbing());
-            recovered.begin(); // Corruption of the replayed records must never look like a torn tail.
+            // Marks the replayed records durable, so that later corruption is not mistaken for a torn write.
+            recovered.begin();
             if (opened.manifest().durable() < end.mark()) {
                 opened.replaceManifest(opened.manifest().durableTo(end.mark()));
             }
@@ -351,7 +359,7 @@ public final class FileStorage implements DurableStorage {
             gauge.measure();
         } catch (IOException e) {
             StorageException why = named(e, disk.describe(""));
-            // After FOREIGN the storage has not failed, and may be opened again.
+            // The error FOREIGN is not a permanent failure, so the storage may be opened again.
             if (why.code() != StorageException.Code.FOREIGN) {
                 failure = why;
             }
@@ -398,7 +406,8 @@ public final class FileStorage implements DurableStorage {
 
     /**
      * {@return whether {@link #replay} read the end of the journal with direct I/O} If the file system does not support
-     * that, a restart after a failed write may treat data as durable that is only in the page cache.
+     * direct I/O, a restart after a failed write may find data that is only in the page cache, and treat that data as
+     * durable.
      */
     @Override
     public boolean readsPastCache() {
@@ -526,7 +535,7 @@ public final class FileStorage implements DurableStorage {
     public long rollJournal() throws StorageException {
         Journal open = working();
         try {
-            if (!gauge.space().isFull()) { // A full disk needs its reserve to keep the node running.
+            if (!gauge.space().isFull()) { // On a full disk, the reserved space is needed to keep the node running.
                 open.rollIfOutdated();
             }
         } catch (IOException | RuntimeException | Error e) {
@@ -577,8 +586,8 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Fails the storage permanently, also after a JVM error, because the content of the file and the page cache is
-     * unknown.
+     * Marks the storage as permanently failed. This applies even to a JVM error, because the contents of the file and
+     * of the page cache are then unknown.
      */
     private StorageException failed(Throwable cause, Journal open) {
         IOException why = cause instanceof IOException io ? io : new IOException(cause);
@@ -625,10 +634,11 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Scrubs about the next 256 KiB of the disk, as {@link #withScrub} does in the background, for simulators without
-     * threads. Call it after {@link #replay}, and only if no background scrubber runs.
+     * Checks roughly the next 256 KiB of stored data for corruption. Simulators without threads call this method in
+     * place of the background scrubbing that {@link #withScrub} configures. Call it after {@link #replay}, and only if
+     * no background scrubber runs.
      *
-     * @return false if a round has ended; the next call starts another
+     * @return false if a round of scrubbing has ended; the next call then starts a new round
      */
     public boolean scrubStep() {
         Scrubber open = scrubber;

@@ -7,11 +7,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configuration of a storage.
+ * The configuration of a {@link FileStorage}.
+ *
  * @param segmentBytes the size of new segments
- * @param warnBytes the free space below which disk space is low; 0 for a default that suits the volume ({@link
- *     SpaceGauge})
- * @param stopBytes the free space below which the disk is full; 0 for a default that suits the volume
+ * @param warnBytes disk space counts as low if fewer bytes than this are free; 0 for a default that suits the volume
+ *     ({@link SpaceGauge})
+ * @param stopBytes the disk counts as full if fewer bytes than this are free; 0 for a default that suits the volume
  * @param scrubbing the schedule on which stored data is read to detect corruption
  * @param keys the encryption keys; null disables encryption
  * @param encryptionRequired whether files without encryption are refused

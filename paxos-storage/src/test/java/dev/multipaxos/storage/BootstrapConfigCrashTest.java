@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Crashes the storage at every step while it replaces its bootstrap configuration. */
+/** Simulates a crash at every step of replacing the bootstrap configuration in a data directory. */
 class BootstrapConfigCrashTest {
     private static final Bytes CORRECTED = Bytes.utf8("four founders, after all");
 

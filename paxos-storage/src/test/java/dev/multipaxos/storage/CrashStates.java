@@ -21,20 +21,21 @@ import java.util.function.Predicate;
 
 /**
  * Enumerates the disk states that a crash may leave after the operations so far. Operations that a file fsync or a
- * directory fsync covers always survive. Of the other operations, each part survives or not, independently:
+ * directory fsync covers always survive. The other operations are divided into parts, and each part may survive or be
+ * lost independently:
  *
  * <ul>
- * <li>A change of file names survives or not, regardless of earlier changes, because no file system is trusted to keep
- *     their order. A rename is atomic.
- * <li>Each sector of a write survives or not, and may survive although a later write to the same sector does not.
+ * <li>A change of file names may survive or be lost, regardless of earlier changes, because no file system is trusted
+ *     to keep such changes in order. A rename is atomic.
+ * <li>Each sector of a write may survive or be lost. A sector may survive even if a later write to that sector is lost.
  *     Sectors that the write does not change are not counted.
  * <li>A file that grew has its new size or its old size. With the old size, data after the old end is lost. With the
  *     new size, unwritten bytes are zero.
- * <li>A truncation, which is always the last operation on a file, survives or not.
- * </ul>
+ * <li>A truncation, which is always the last operation on a file, may survive or be lost. </ul>
  *
- * <p>Up to a limit, all subsets of the parts are tried. Above the limit, the subsets are: none, all, all but one, each
- * single part, each prefix, and some random subsets.
+ * <p>If the number of parts is within a limit, every subset of surviving parts is tried. With more parts, only these
+ * subsets are tried: the empty set, the full set, each set that omits one part, each single part, each prefix, and some
+ * random subsets.
  */
 @SuppressWarnings("exports") // Public only for tests in other packages.
 public final class CrashStates {
@@ -174,7 +175,7 @@ public final class CrashStates {
             List<Consumer<StateAfterCrash>> parts = new ArrayList<>();
             unsynced.forEach(operation -> parts.addAll(parts(operation, grain)));
             if (parts.size() == partsBefore) {
-                continue; // the smaller size splits no write
+                continue; // this size splits no write further than the previous size did
             }
             partsBefore = parts.size();
             for (BitSet subset : subsets(parts.size(), effort, random)) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how a start handles inconsistent segments, and how precisely it reports lost records. */
+/** Tests how the storage handles inconsistent segments at startup, and how precisely it reports lost records. */
 class DamagedJournalTest extends SmallSegments {
     private Fixture.TolerantVisitor restartToleratingCorruption() throws StorageException {
         storage.close();

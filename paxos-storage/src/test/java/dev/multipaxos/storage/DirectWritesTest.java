@@ -19,7 +19,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that a file written with direct I/O has the same content as any other file, and that readers see it. */
+/**
+ * Checks that a file written with direct I/O has the content that ordinary writes would produce, and that readers see
+ * this content.
+ */
 class DirectWritesTest {
     private static final int PAGE = 4096;
 
@@ -115,7 +118,8 @@ class DirectWritesTest {
         DiskFile plain = disk.open("file", true);
         try (DiskFile direct = disk.forJournal("file", plain)) {
             assertThatThrownBy(plain::size).isInstanceOf(ClosedChannelException.class);
-            Thread.currentThread().interrupt(); // an fsync is observable only by throwing when interrupted
+            // the test can detect an fsync only by the exception that an interrupt causes
+            Thread.currentThread().interrupt();
             assertThatThrownBy(() -> direct.force(false)).isInstanceOf(ClosedByInterruptException.class);
         } finally {
             Thread.interrupted();

@@ -18,7 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnabledIfSystemProperty(named = "encryption.cost", matches = "true")
 class EncryptionCostTest {
     private static final int ROUNDS = 3_000;
-    private static final int ROUND_BYTES = 1024 * 1024; // short, so that some rounds are not preempted
+    // rounds are short, so that some of them run without being preempted
+    private static final int ROUND_BYTES = 1024 * 1024;
 
     @ParameterizedTest
     @ValueSource(ints = {128, 1024, 64 * 1024})

@@ -212,7 +212,8 @@ class FileStorageTest {
         MemoryDisk disk = Fixture.written(List.of(List.of(Stored.of(1, 1, 100))));
         try (FileStorage storage = on(disk)) {
             storage.open(NODE, FOUNDING);
-            disk.forcesFailFrom = disk.forces + 1; // the fsync of the mark after the recovered records
+            // fail the fsync of the batch that marks the recovered records as durable
+            disk.forcesFailFrom = disk.forces + 1;
             disk.forcesFailTo = disk.forces + 2;
             StorageException failure = failureOf(() -> Fixture.replay(storage));
             assertThat(failure.code()).isEqualTo(StorageException.Code.IO_FAILED);

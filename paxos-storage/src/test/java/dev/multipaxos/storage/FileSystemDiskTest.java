@@ -31,7 +31,10 @@ class FileSystemDiskTest {
     @TempDir
     Path temp;
 
-    /** Detects an fsync by the exception that it throws on an interrupted thread. It is not observable otherwise. */
+    /**
+     * Detects an fsync by the exception that it throws on an interrupted thread. A test has no other way to observe an
+     * fsync.
+     */
     private static void assertFsyncs(ThrowingCallable call) {
         Thread.currentThread().interrupt();
         try {

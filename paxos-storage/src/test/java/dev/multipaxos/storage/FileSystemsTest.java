@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the limitations of real file systems, and unrelated files in the data directory. */
+/**
+ * Tests how the storage copes with the limitations of real file systems, and with unrelated files in the data
+ * directory.
+ */
 class FileSystemsTest {
     @TempDir
     Path temp;

@@ -66,7 +66,7 @@ public final class Fixture {
         return visitor;
     }
 
-    /** Creates a storage on an in-memory disk. It preallocates spare segments synchronously. */
+    /** Creates a storage on an in-memory disk. The storage preallocates segments on the calling thread. */
     public static FileStorage on(MemoryDisk disk) {
         return FileStorage.on(disk, Runnable::run, disk.ids::nextLong).withSegmentBytes(SEGMENT_BYTES);
     }
@@ -99,12 +99,15 @@ public final class Fixture {
         }
     }
 
-    /** {@return a disk that contains the batches; the last batch is synced, but no mark covers it} */
+    /**
+     * {@return a disk that contains the batches} The last batch is synced, but no later batch header marks it as
+     * durable.
+     */
     public static MemoryDisk written(List<List<Stored>> batches) throws StorageException {
         return written(batches, SEGMENT_BYTES);
     }
 
-    /** {@return a disk like that of {@link #written(List)}, with the given segment size} */
+    /** {@return a disk that is written as in {@link #written(List)}, but with the given segment size} */
     public static MemoryDisk written(List<List<Stored>> batches, int segmentBytes) throws StorageException {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk).withSegmentBytes(segmentBytes)) {

@@ -288,7 +288,7 @@ class InspectionTest extends SmallSegments {
     @Test
     void a_bad_record_that_begins_at_the_highest_mark_is_a_torn_tail() throws Exception {
         write(1, 1);
-        storage.trim(1, 0, storage.durablePosition(), 0); // The mark in the manifest covers all records so far.
+        storage.trim(1, 0, storage.durablePosition(), 0); // The manifest now marks all records so far as durable.
         write(1, 1);
         String only = JournalFiles.segment(disk, 0);
         JournalFiles.damage(disk, only, JournalFiles.batch(disk, only, 2));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests where the journal continues after a start, and which records the start copies first. */
+/** Tests where the journal continues after a restart, and which records recovery first copies to a new segment. */
 class JournalEndTest {
     private static final List<Stored> BATCH = List.of(Stored.of(1, 1, 100), Stored.of(2, 1, 2_000));
 

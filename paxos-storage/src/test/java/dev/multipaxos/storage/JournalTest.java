@@ -73,7 +73,10 @@ class JournalTest {
         assertThat(durable()).hasSize(10);
     }
 
-    /** The sizes are near the capacity of the first segment, and near that of a segment created for the record. */
+    /**
+     * Some record sizes are close to the capacity of the first segment. The others are close to the capacity of the
+     * larger segment that is created for such a record.
+     */
     @ParameterizedTest
     @ValueSource(ints = {7_900, 7_930, 7_960, 7_990, 8_020, 12_130, 12_138, 12_146})
     void neither_a_record_nor_the_following_mark_exceeds_the_end_of_a_segment(int bytes) throws Exception {
@@ -102,7 +105,7 @@ class JournalTest {
         assertThat(Fixture.contents(Fixture.written(batches, 320 * 1024))).isEqualTo(Fixture.flat(batches));
     }
 
-    /** The offsets are from "Header of a batch" in docs/internals/storage.md. */
+    /** The offsets are from "Batch header" in docs/internals/storage.md. */
     @Test
     void a_batch_header_contains_its_body_length_and_record_count() throws Exception {
         Fixture.start(storage);

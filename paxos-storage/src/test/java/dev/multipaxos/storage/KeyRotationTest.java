@@ -17,7 +17,10 @@ import java.util.Queue;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What a storage reports about its keys, how it rewrites outdated files, and how it refuses clear text. */
+/**
+ * Tests how the storage reports its key usage, how it rewrites files that do not use the current key, and how it
+ * refuses unencrypted files.
+ */
 class KeyRotationTest {
     private static final byte[] STATE = Snapshots.content(1, 70_000);
 

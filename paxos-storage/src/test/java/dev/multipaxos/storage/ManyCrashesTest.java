@@ -17,7 +17,10 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Ends each of many runs at a random operation, even during startup, by killing the process or by a power loss. */
+/**
+ * Starts the storage many times, and ends each run with a killed process or a power loss. The crash occurs at a random
+ * disk operation, which may be during startup.
+ */
 @Tag("long")
 class ManyCrashesTest {
 
@@ -97,7 +100,7 @@ class ManyCrashesTest {
                 default -> {
                     byte[] body = new byte[random.nextInt(random.nextInt(30) == 0 ? 40_000 : 1500)];
                     if (random.nextInt(4) != 0) {
-                        random.nextBytes(body); // otherwise zeros, which resemble unused space
+                        random.nextBytes(body); // the other bodies stay all zeros, which resemble unused space
                     }
                     long slot = random.nextInt(4) == 0 ? 1 + random.nextLong(nextSlot) : nextSlot++;
                     Stored record = new Stored(1 + random.nextInt(3), 2, slot, slot, Bytes.wrap(body));

@@ -32,8 +32,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks that no file key is used twice with the same nonce for different bytes, which would reveal both plaintexts.
- * The test kills storages, cuts their power and copies their directories, and continues writing to all copies.
+ * Checks that different bytes are never encrypted with the same file key and nonce, because that would reveal both
+ * plaintexts. The test simulates killed processes and power losses. It also copies data directories, and continues
+ * writing to all copies.
  */
 class NoncesTest {
 
@@ -92,7 +93,7 @@ class NoncesTest {
         }
     }
 
-    /** {@return the number of ciphertexts on the disk that were seen before} */
+    /** {@return how many of the ciphertexts on the disk have been seen before} */
     private int scanDisk(MemoryDisk disk) throws IOException {
         int again = 0;
         for (String name : disk.list()) {

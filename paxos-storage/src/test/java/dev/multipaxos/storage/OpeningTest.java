@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests a storage before its first record: settings, formatting, and errors about its directory. */
+/**
+ * Tests the behaviour of the storage before its first record is written: the settings, formatting, and errors that
+ * concern the data directory.
+ */
 class OpeningTest {
     private final MemoryDisk disk = new MemoryDisk();
     private final FileStorage storage = Fixture.on(disk);
@@ -75,7 +78,9 @@ class OpeningTest {
         assertThat(FileStorage.isInUse(disk)).isFalse();
     }
 
-    /** A start always rotates away from an encrypted segment of an earlier run, even if that segment is empty. */
+    /**
+     * If the last segment is encrypted, a restart always continues in a new segment, even if the old segment is empty.
+     */
     @Test
     void a_stale_manifest_is_detected_even_if_the_omitted_segment_starts_at_the_same_position() throws Exception {
         Keys keys = new Keys("2025");

@@ -113,7 +113,10 @@ class PowerLossTest {
         }
     }
 
-    /** Recovery has to trust the page cache, but copies the recovered tail to another file before relying on it. */
+    /**
+     * Without direct reads, recovery has to trust the page cache. However, it copies the last records to another file
+     * before it relies on them.
+     */
     @Test
     void without_direct_reads_data_found_in_the_page_cache_is_made_durable() throws Exception {
         Stored first = Stored.of(1, 1, 100);
@@ -160,14 +163,17 @@ class PowerLossTest {
                 .as("the space after the last record is released")
                 .hasSizeLessThan(Fixture.SEGMENT_BYTES);
         long begun = RecordLayout.headerLength(0); // the empty batch that begins each run
-        try (FileStorage storage = Fixture.on(disk)) { // a mark now covers all records
+        try (FileStorage storage = Fixture.on(disk)) { // all records are now marked as durable
             assertThat(Fixture.start(storage)).containsExactly(first, second);
             assertThat(storage.durablePosition()).isEqualTo(position + begun);
         }
         assertThat(disk.journals()).hasSize(2);
     }
 
-    /** Appends, syncs, rotates, idles and restarts, until it has finished or the power fails. */
+    /**
+     * A workload that appends, syncs, starts new segments, idles and restarts the storage. It runs until it has
+     * finished or the power fails.
+     */
     private static final class Workload {
         private final List<Stored> appended = new ArrayList<>();
         private final int records;

@@ -143,7 +143,7 @@ class RealDiskTest {
     @Test
     void a_refusal_does_not_drop_a_lock_that_this_process_holds_elsewhere() throws Exception {
         try (var channel = FileChannel.open(temp.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-                var lock = channel.lock()) { // as another class loader would
+                var lock = channel.lock()) { // takes the lock as code in another class loader would
             assertThat(lock.isValid()).isTrue();
             for (int i = 0; i < 2; i++) {
                 StorageException refused = catchThrowableOfType(
@@ -297,7 +297,7 @@ class RealDiskTest {
             for (int slot = 1; slot <= 150; slot++) {
                 Stored.of(1, slot, 1000).appendTo(storage);
             }
-            storage.sync(); // the segment is over half full, so a spare is being created
+            storage.sync(); // the segment is over half full, so the next segment is being preallocated
         }
         assertThat(Thread.getAllStackTraces().keySet())
                 .noneMatch(thread -> thread.getName().startsWith("paxos-storage-"));

@@ -126,7 +126,7 @@ public final class RecordedDisk implements Disk {
         }
     }
 
-    /** Releases the lock, as the exit of the process would. */
+    /** Releases the lock, as if the process had exited. */
     public void processEnds() {
         locked = false;
     }

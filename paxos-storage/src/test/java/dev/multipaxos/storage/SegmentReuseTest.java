@@ -31,7 +31,7 @@ class SegmentReuseTest extends SmallSegments {
     void trimmed_segments_are_reused_as_the_next_segments() throws Exception {
         write(1, 11);
         List<String> before = segments();
-        trim(1, 8); // the first segment existed at startup, so it is deleted
+        trim(1, 8); // the first segment existed at startup, so it is deleted instead of reused
         runBackgroundTasks();
         assertThat(segments()).hasSize(before.size() - 4);
         assertThat(disk.spares()).hasSize(3);
@@ -186,8 +186,9 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * Creates a record whose bytes are all 1, so that a reused file is rewritten with identical sectors. After a failed
-     * fsync, {@link MemoryDisk} never writes such unchanged sectors.
+     * Creates a record whose bytes are all 1, so that new records in a reused file overwrite sectors with identical
+     * content. If the earlier fsync of such a sector failed, {@link MemoryDisk} never writes the sector, because its
+     * content has not changed.
      */
     private static Stored ones(long slot, int bytes) {
         byte[] body = new byte[bytes];
@@ -215,7 +216,9 @@ class SegmentReuseTest extends SmallSegments {
         assertThat(Fixture.contents(after)).extracting(Stored::slotFrom).endsWith(last);
     }
 
-    /** Only the rest of the last page follows the end, so discarding the tail does not change the file size. */
+    /**
+     * The records end in the last page of the file, so discarding the data after them does not change the file size.
+     */
     @Test
     void a_segment_whose_fsync_failed_in_its_last_page_is_not_reused() throws Exception {
         int[] sizes = {2_000, 4_200, 500};
@@ -235,7 +238,10 @@ class SegmentReuseTest extends SmallSegments {
         }
     }
 
-    /** The start that copied the tail was killed before it truncated the old segment. */
+    /**
+     * Recovery copied the journal's tail to a new segment, but the process was killed before the old segment was
+     * truncated.
+     */
     @Tag("long")
     @Test
     void a_segment_whose_fsync_failed_and_whose_tail_was_not_truncated_is_not_reused() throws Exception {
@@ -249,7 +255,7 @@ class SegmentReuseTest extends SmallSegments {
                 appendAndSync(ones(slot, 3_000));
             }
             failToForce(ones(slot, 3_000));
-            disk.powerFailsAt = disk.operations + operation; // only kills the process
+            disk.powerFailsAt = disk.operations + operation; // simulates a killed process, not a power loss
             try {
                 restart();
             } catch (MemoryDisk.PowerLoss killed) {
@@ -269,7 +275,7 @@ class SegmentReuseTest extends SmallSegments {
         }
     }
 
-    /** {@return a stale manifest that omits the last segment, which holds one record} */
+    /** {@return a stale manifest that omits the last segment} The omitted segment holds one record. */
     private byte[] manifestBeforeTheLastSegment() throws Exception {
         write(1, 9);
         trim(1, 6);
@@ -289,7 +295,10 @@ class SegmentReuseTest extends SmallSegments {
         assertThatThrownBy(() -> Fixture.contents(after)).hasMessageContaining("is an old copy");
     }
 
-    /** Recovery computes the CRC of any bytes that resemble a batch header, which reads their declared length. */
+    /**
+     * If bytes resemble a batch header, recovery computes their CRC. To do so, it reads as many bytes as the supposed
+     * header declares as its length.
+     */
     @Tag("long")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the default watermarks on volumes of many sizes. */
+/** Tests the default watermarks (the thresholds for low and exhausted disk space) on volumes of many sizes. */
 class SmallVolumeTest {
     private static final int SEGMENT_BYTES = 64 * 1024;
 
@@ -31,7 +31,10 @@ class SmallVolumeTest {
         storage.sync();
     }
 
-    /** Imitates a node, which takes a snapshot when the space level changes and appends more values in the meantime. */
+    /**
+     * Imitates a node that takes a snapshot because the level of free space has changed. The node appends more values
+     * while it takes the snapshot, and then trims the journal.
+     */
     private void snapshot(FileStorage storage) throws StorageException {
         long taken = slot;
         for (int i = 0; i < 5; i++) {

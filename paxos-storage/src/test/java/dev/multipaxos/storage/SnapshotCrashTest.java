@@ -30,9 +30,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Crashes at every operation of writing, committing and replacing snapshots, with any part of the unsynced data
- * surviving. The old or the new snapshot must be intact, and the journal must be unchanged. Some of the following
- * starts are crashed too.
+ * Simulates a crash at every disk operation while snapshots are written, committed and replaced. Any part of the
+ * unsynced data may survive the crash. The old or the new snapshot must be intact, and the journal must be unchanged.
+ * In some cases, the test simulates a second crash during the restart.
  */
 class SnapshotCrashTest {
     private static final Effort EFFORT = new Effort(8, 10);
@@ -43,7 +43,8 @@ class SnapshotCrashTest {
     private @Nullable Keys keys;
     private final SplittableRandom ids = new SplittableRandom(1);
     private final SplittableRandom random = new SplittableRandom(2);
-    private final NavigableMap<Integer, Integer> committed = new TreeMap<>(); // commits by operation count
+    // maps a number of disk operations to the number of commits completed by then
+    private final NavigableMap<Integer, Integer> committed = new TreeMap<>();
     private final List<byte[]> contents = new ArrayList<>(); // for slots 10, 20 and so on
     private int states;
     private int nested;
@@ -75,7 +76,7 @@ class SnapshotCrashTest {
         assertThat(nested).isGreaterThan(100);
     }
 
-    /** Crashes after each operation, starting at the given one. */
+    /** Simulates a crash after each operation, starting with the given operation. */
     private void crashes(int from) {
         CrashStates left = new CrashStates(disk.firstNames());
         Set<Integer> seen = new HashSet<>();

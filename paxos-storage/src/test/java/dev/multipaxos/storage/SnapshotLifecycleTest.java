@@ -199,7 +199,10 @@ class SnapshotLifecycleTest {
         assertThat(store().readAgain(1)).isEqualTo(id);
     }
 
-    /** An attacker with write access to the disk can fix the checksum, but cannot forge the chunk. */
+    /**
+     * An attacker with write access to the disk can change a chunk and recompute its checksum, but the changed chunk
+     * fails authentication.
+     */
     @Test
     void a_chunk_that_was_modified_without_the_key_is_reported_as_corrupt() throws Exception {
         storage.close();

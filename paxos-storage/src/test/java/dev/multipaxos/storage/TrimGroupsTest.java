@@ -13,7 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests which segments are retained when several groups are trimmed together, or one group repeatedly. */
+/**
+ * Tests which segments are retained when several groups are trimmed together, or when one group is trimmed repeatedly.
+ */
 class TrimGroupsTest extends SmallSegments {
     private long start(int segment) throws IOException {
         return JournalFiles.header(disk, JournalFiles.segment(disk, segment)).logicalStart();

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests which obsolete segments are deleted and when, and the state after a crash during a trim. */
+/** Tests which obsolete segments are deleted, and when. Also tests the state that a crash during a trim leaves. */
 class TrimTest extends SmallSegments {
     @Test
     void obsolete_segments_are_deleted_in_the_background_but_the_active_segment_is_kept() throws Exception {
@@ -74,7 +74,7 @@ class TrimTest extends SmallSegments {
 
     @Test
     void a_failed_deletion_does_not_fail_the_storage_and_is_retried_at_the_next_start() throws Exception {
-        write(1, 13); // seven segments; three of the six trimmed ones are reused
+        write(1, 13); // seven segments; six will be trimmed, and three of those reused
         disk.deletesFail = true;
         trim(1, 100);
         runBackgroundTasks();
@@ -86,7 +86,8 @@ class TrimTest extends SmallSegments {
 
         disk.deletesFail = false;
         assertThat(restart()).hasSize(2);
-        assertThat(disk.journals()).hasSize(2); // the formerly active segment and the tail copy
+        // the formerly active segment, and the segment to which its tail was copied
+        assertThat(disk.journals()).hasSize(2);
         assertThat(disk.journals().stream().filter(left::contains)).hasSize(1);
     }
 
@@ -140,8 +141,9 @@ class TrimTest extends SmallSegments {
     }
 
     /**
-     * Such a segment begins at the same position as the next one. It arises when a start copies all records of the
-     * segment and is killed before it truncates the segment.
+     * A segment without valid records begins at the same journal position as the next segment. Such a segment arises
+     * when recovery copies all of its records to a new segment, and the process is killed before the old segment is
+     * truncated.
      */
     @Test
     void a_segment_that_was_sealed_without_valid_records_is_recognized_as_trimmed() throws Exception {
@@ -158,7 +160,7 @@ class TrimTest extends SmallSegments {
                     .findAny()
                     .orElseThrow();
             young.bytes(last)[SegmentHeader.BYTES + 2_000] ^= 1; // simulates a torn write
-            young.powerFailsAt = young.operations + operation; // only kills the process
+            young.powerFailsAt = young.operations + operation; // simulates a killed process, not a power loss
             storage = on(young);
             try {
                 Fixture.start(storage);
@@ -183,14 +185,17 @@ class TrimTest extends SmallSegments {
         return FileStorage.on(another, background::add, another.ids::nextLong).withSegmentBytes(Fixture.SEGMENT_BYTES);
     }
 
-    /** The first segment held only the mark of the first run, whose fsync failed, so the next one also begins at 0. */
+    /**
+     * The first segment held only the empty batch that is written at startup, and the fsync of that batch failed. The
+     * second segment therefore also begins at journal position 0.
+     */
     @Test
     void the_first_segment_can_be_trimmed_even_if_it_never_held_a_durable_record() throws Exception {
         storage.close();
         MemoryDisk young = new MemoryDisk();
         storage = on(young);
         storage.open(NODE, FOUNDING);
-        young.forcesFailFrom = young.forces + 1; // the fsync of the mark
+        young.forcesFailFrom = young.forces + 1; // fail the fsync of the empty batch
         young.forcesFailTo = young.forces + 2;
         assertThatThrownBy(() -> storage.replay((group, kind, from, to, body) -> {}))
                 .isInstanceOf(StorageException.class);
@@ -277,7 +282,8 @@ class TrimTest extends SmallSegments {
         assertThatThrownBy(() -> trim(1, 100)).isInstanceOf(StorageException.class);
         storage.close();
 
-        // The new manifest is visible. A power loss would bring back the old one, which lists the trimmed segments.
+        // The new manifest is visible. A power loss would bring back the old manifest, which lists the trimmed
+        // segments.
         storage = fresh();
         assertThatThrownBy(() -> storage.open(NODE, FOUNDING)).isInstanceOf(StorageException.class);
         assertThat(disk.journals()).containsAll(before);

@@ -24,10 +24,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests unverified, verified and dismissed snapshots, with a crash at every operation between these states. */
+/**
+ * Tests unverified, verified and dismissed snapshots. A crash is simulated at every disk operation of the transitions
+ * between these states.
+ */
 class UnverifiedSnapshotFilesTest {
 
-    /** The snapshots that a start finds. Slot 0 means none. */
+    /** The snapshots that the storage finds at startup. Slot 0 means that there is no such snapshot. */
     private record Found(long latest, long onTrial, boolean dismissed) {}
 
     /** An operation on the snapshot store. */
@@ -108,7 +111,7 @@ class UnverifiedSnapshotFilesTest {
                         Fixture.start(again);
                         assertThat(found(again))
                                 .as(what)
-                                // deleted to free space
+                                // The unverified snapshot may have been deleted to free space.
                                 .isIn(before, next, new Found(before.latest(), 0, before.dismissed()));
                         crashes[0]++;
                     } catch (StorageException e) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the examples of {@code docs/guide/encryption.md} on a real disk: a key file, and a service that wraps keys. */
 class WrappedKeysTest {
 
-    /** A service that wraps and unwraps keys without revealing its own key. */
+    /** A service that wraps and unwraps keys without revealing the key with which it wraps them. */
     private static final class KeyService {
         private final SecretKeySpec own = new SecretKeySpec(new byte[32], "AES");
 

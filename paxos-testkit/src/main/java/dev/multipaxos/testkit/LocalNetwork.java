@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-process network for tests. It uses no sockets or ports, and its links can be cut or made lossy. Give each node
- * a {@link #transport}. Nodes find each other by node id. When a node sends a request to the address of a node that it
- * does not know, the port is read as the node id, as in {@code local:3}.
+ * a {@link #transport}. Nodes find each other by node id. A node may also send a request to an address without knowing
+ * which node has that address. The port of the address is then interpreted as the node id: {@code local:3} refers to
+ * node 3.
  *
  * <p>Thread-safe.
  */
@@ -33,7 +34,7 @@ public final class LocalNetwork {
     }
 
     /**
-     * Creates a transport for a node. Each node needs a new one for each start.
+     * Creates a transport for a node. A node needs a new transport each time it starts.
      *
      * @param node the node id
      * @return the transport
@@ -43,7 +44,7 @@ public final class LocalNetwork {
     }
 
     /**
-     * Sets the fraction of frames between nodes that are dropped from now on.
+     * Sets the probability that a frame sent between nodes is dropped. The setting applies from now on.
      *
      * @param probability from 0 (none) to 1 (all)
      */

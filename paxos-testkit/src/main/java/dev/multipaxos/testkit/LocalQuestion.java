@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A one-shot request from one node of a {@link LocalNetwork} to another, sent as a client. Owned by the requester's
- * thread.
+ * A one-shot request from one node of a {@link LocalNetwork} to another. The requesting node connects as a client.
+ * Owned by the requester's thread.
  */
 final class LocalQuestion {
     private static final long LIMIT_SECONDS = 5;

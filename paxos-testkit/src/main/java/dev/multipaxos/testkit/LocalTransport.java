@@ -27,7 +27,8 @@ final class LocalTransport implements Transport {
     private static final int FRAME_OVERHEAD_BYTES = 64;
 
     /**
-     * A client's callbacks for frames and for connection close. They run on the thread of the node it is connected to.
+     * A client's callbacks, which are called when a frame arrives and when the connection closes. They run on the
+     * thread of the node to which the client is connected.
      */
     private record Client(Consumer<Bytes> frames, Runnable closed) {}
 
@@ -331,8 +332,8 @@ final class LocalTransport implements Transport {
     }
 
     /**
-     * Performs the handshake while neither side is closed, because a receiver must not be called after close. Returns
-     * null if the peer has closed.
+     * Performs the handshake. Neither transport may be closed during the handshake, because a receiver must not be
+     * called after its transport has closed. Returns null if the peer has closed.
      */
     private @Nullable Verdict handshake(int peer, LocalTransport target) {
         synchronized (network) {

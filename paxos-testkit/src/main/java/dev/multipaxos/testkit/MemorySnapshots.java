@@ -52,7 +52,7 @@ final class MemorySnapshots implements SnapshotStore {
     }
 
     private final List<Stored> all = new ArrayList<>(); // in the order in which they were committed
-    private long openCount; // counts opens; readers and writers from an earlier open are invalid
+    private long openCount; // how often the store was opened; reopening invalidates all readers and writers
     private boolean open;
     private @Nullable String failure; // if set, every write fails
     private @Nullable String nextFailure; // if set, the next snapshot write fails
@@ -76,17 +76,20 @@ final class MemorySnapshots implements SnapshotStore {
         failure = reason;
     }
 
-    /** Fails the next write or commit only. */
+    /** Makes the next write or commit fail. Later writes and commits succeed. */
     synchronized void failNext(String reason) {
         nextFailure = reason;
     }
 
-    /** Fails every read until called with null. */
+    /** Makes every read fail, until this method is called with null. */
     synchronized void failReads(@Nullable String reason) {
         readFailure = reason;
     }
 
-    /** Fails every read of a group's newest snapshot until called with null. Returns false if there is no snapshot. */
+    /**
+     * Makes every read of a group's newest snapshot fail, until this method is called with null. Returns false if there
+     * is no snapshot.
+     */
     synchronized boolean failReads(int group, @Nullable String reason) {
         Stored newest = newest(stored -> stored.id.group() == group);
         if (newest != null) {
@@ -260,8 +263,8 @@ final class MemorySnapshots implements SnapshotStore {
     }
 
     /**
-     * Removes superseded snapshots. A corrupt, unverified or unreadable snapshot never supersedes a verified one, even
-     * before the fault is detected.
+     * Removes superseded snapshots. A corrupt, unverified or unreadable snapshot never supersedes a verified snapshot.
+     * This holds even if no read has detected the fault yet.
      */
     private void retireOld() {
         for (Stored stored : List.copyOf(all)) {
@@ -346,7 +349,10 @@ final class MemorySnapshots implements SnapshotStore {
             return id;
         }
 
-        /** Marks the writer as finished. The caller resets the flag if the operation succeeds. */
+        /**
+         * Marks the writer as finished before an operation, so that the writer stays finished if the operation fails.
+         * The caller clears the flag if the operation succeeds.
+         */
         private void step() throws StorageException {
             if (finished) {
                 throw new IllegalStateException("the snapshot was committed, has failed or was closed");

@@ -21,9 +21,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory storage for tests, with fault injection. The object plays the role of the <i>disk</i>: pass it to the
- * next node, and that node finds all data that the previous node synced. The storage grows until it is trimmed. A trim
- * discards every record that it is allowed to, so a premature trim shows up immediately.
+ * An in-memory {@link DurableStorage} for tests, with fault injection. The object plays the role of the <i>disk</i>. To
+ * simulate a restart, pass the same object to a new node; that node finds all data that the previous node synced. The
+ * storage grows until it is trimmed. A trim discards every record that it is allowed to discard, so if a node trims too
+ * early, the loss is noticeable immediately.
  *
  * <p>Thread-safe.
  */
@@ -38,7 +39,7 @@ public final class MemoryStorage implements DurableStorage {
     /** An entry and the journal position of its end. */
     private record Kept(Entry entry, long end) {}
 
-    /** The trim point of a group. See {@link #trim}. */
+    /** The point up to which a group has been trimmed. See {@link #trim}. */
     private record Trim(long upTo, long restatedFrom, long copiedFrom) {
         static final Trim NONE = new Trim(0, 0, 0);
 
@@ -99,7 +100,7 @@ public final class MemoryStorage implements DurableStorage {
     }
 
     /**
-     * Makes every write and sync fail from now on, including those of snapshots.
+     * Makes every write and sync fail from now on. Snapshot writes fail too.
      *
      * @param reason the exception message
      */
@@ -142,7 +143,7 @@ public final class MemoryStorage implements DurableStorage {
     }
 
     /**
-     * Corrupts the newest snapshot of a group. It is still found, but cannot be read.
+     * Corrupts the newest snapshot of a group. The snapshot is still found, but cannot be read.
      *
      * @param group the group
      * @return false if the group has no snapshot
@@ -151,7 +152,7 @@ public final class MemoryStorage implements DurableStorage {
         return snapshots.damage(group);
     }
 
-    /** Makes every sync wait until {@link #release}. */
+    /** Makes every sync block until {@link #release} is called. */
     public void hold() {
         synchronized (lock) {
             held = true;

@@ -110,7 +110,10 @@ final class BackupCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** Writes the file. Ctrl-C or SIGTERM interrupts the copy, so that it deletes its unfinished file. */
+    /**
+     * Writes the file. Ctrl-C or SIGTERM interrupts the thread that copies the backup, so that the thread deletes the
+     * unfinished file.
+     */
     private static BackupResult write(Cluster cluster, Path file, BackupOptions options) {
         Path parent = file.toAbsolutePath().getParent();
         if (parent == null || !Files.isDirectory(parent)) {

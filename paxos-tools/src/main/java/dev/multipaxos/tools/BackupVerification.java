@@ -16,7 +16,10 @@ final class BackupVerification {
 
     private BackupVerification() {}
 
-    /** {@return whether the path is a file, or a directory that contains backups and is not a storage directory} */
+    /**
+     * {@return whether the path is a backup; any file counts as a backup, and a directory counts if it contains backups
+     * and is not a node's data directory}
+     */
     static boolean isBackup(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
             return Files.exists(path);

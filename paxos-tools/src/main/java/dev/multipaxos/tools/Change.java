@@ -20,12 +20,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of a membership change. This class also requests the change and follows it until it completes. */
+/**
+ * The options of a membership change. This class also requests the change and reports progress until the change
+ * completes.
+ */
 @SuppressWarnings("UnusedVariable") // picocli sets the options
 final class Change {
     private static final long POLL_MILLIS = 100;
     private static final long ID_MAX = 1L << 53; // Some JSON parsers would round larger numbers.
-    private static final int POLLS_PER_LINE = 10; // The polls per printed line while only the numbers change.
+    // While the stage stays the same and only its numbers change, one line is printed per this many polls.
+    private static final int POLLS_PER_LINE = 10;
 
     @Option(
             names = "--within",

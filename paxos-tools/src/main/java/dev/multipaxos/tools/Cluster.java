@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The members that a command contacts.
  *
  * @param addresses the addresses, as {@code host:port}
- * @param place the option, or the file and line, that specified the addresses
+ * @param place where the addresses were specified: either the name of an option, or a file and a line number
  * @param timeout how long to wait for a response
  * @param snapshotTimeout how long to wait for a snapshot that makes no progress
  * @param group the members' group
@@ -34,14 +34,17 @@ record Cluster(
         int group,
         @Nullable Tls tls) {
 
-    /** The largest frame size that members can be configured with, so that any command or snapshot part is accepted. */
+    /**
+     * The largest frame size that a member can be configured with. The tool uses this size so that it accepts any
+     * command and any part of a snapshot.
+     */
     private static final int FRAME_BYTES_MAX = 128 << 20;
 
     private static final Duration CONNECT_MAX = Duration.ofSeconds(2);
     private static final Duration HALF_MIN = Duration.ofMillis(1);
     private static final Duration HALF_MAX = Duration.ofHours(1);
 
-    /** Work that needs an operator. */
+    /** Work that needs an {@link Operator}. */
     interface Task<T> {
         T run(Operator operator) throws IOException;
     }
@@ -62,7 +65,10 @@ record Cluster(
         }
     }
 
-    /** Runs a task with an operator, and adds advice about this command's options to its failures. */
+    /**
+     * Runs a task with an {@link Operator}. If the task fails, this method adds advice about the command-line options
+     * to the error message.
+     */
     <T> T operate(Task<T> task) throws IOException {
         try (Operator operator = operator()) {
             return task.run(operator);
@@ -85,10 +91,10 @@ record Cluster(
 
     private Operator operator() {
         NettyOptions options = NettyOptions.defaults()
-                // The limit must fit the largest frame, but is never reached.
+                // These queue limits must be large enough for the largest frame, but the tool never reaches them.
                 .withPeerOutboundBytesMax(2 * FRAME_BYTES_MAX)
                 .withClientOutboundBytesMax(2 * FRAME_BYTES_MAX)
-                .withHandshakeDeadline(half()) // A request may take twice as long.
+                .withHandshakeDeadline(half()) // A whole request may take twice as long as this deadline.
                 .withNativeEpoll(false);
         NettyTransport transport = tls == null ? NettyTransport.tcp(options) : NettyTransport.tls(tls, options);
         try {

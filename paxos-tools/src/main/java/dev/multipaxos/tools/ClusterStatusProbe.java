@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The status of each member. Members are contacted at their own addresses and also at the addresses that the user
- * specified, in case this machine reaches them through a tunnel.
+ * specified, in case this machine reaches the members through a tunnel.
  *
  * @param list the membership
  * @param answers the result for each member, by id

@@ -17,17 +17,20 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /**
- * The options that identify a cluster and specify how to connect to it. They can also be set in a settings file. A
- * command-line option overrides the file.
+ * The options that identify a cluster and specify how to connect to it. These options can also be set in a settings
+ * file. A command-line option overrides the file.
  */
 @SuppressWarnings("UnusedVariable") // picocli sets the options
 final class Connection {
 
-    /** The environment variable that names a settings file for all commands. */
+    /** The environment variable that specifies the path of a settings file for all commands. */
     static final String FILE_VARIABLE = "PAXOS_CONFIG";
 
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
-    /** A state machine may prepare a large snapshot for a long time before it writes the first byte. */
+    /**
+     * This timeout is long because a state machine may spend a long time preparing a large snapshot before it writes
+     * the first byte.
+     */
     private static final Duration DEFAULT_SNAPSHOT_TIMEOUT = Duration.ofMinutes(10);
 
     private static final String AT = "at";
@@ -132,7 +135,7 @@ final class Connection {
         if (named != null) {
             settings.putAll(SettingsFile.read(named.path(), NAMES));
         }
-        // TLS options replace all TLS settings from the file.
+        // A key store or certificate on the command line replaces all TLS settings from the file.
         if (options.containsKey(KEY_STORE) || options.containsKey(CERTIFICATE)) {
             settings.keySet().removeAll(Set.of(CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE));
         }

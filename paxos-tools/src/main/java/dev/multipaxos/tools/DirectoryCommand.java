@@ -18,7 +18,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The base class of the commands that read a directory without modifying it, and print text or JSON. */
+/**
+ * The base class of the commands that read a directory without modifying it. These commands print their result as text
+ * or JSON.
+ */
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the options
 abstract class DirectoryCommand implements Callable<Integer> {
     @Spec

@@ -115,7 +115,8 @@ final class DumpCommand extends DirectoryCommand {
         }
 
         private boolean isLeftOut(int id, long slotFrom, long slotTo) {
-            if (out.checkError()) { // The reader has closed the pipe, as head does on a large journal.
+            // The reader has closed the pipe. For example, `head` does so when the journal is large.
+            if (out.checkError()) {
                 throw new CommandFailed(CommandFailed.FAILED, "");
             }
             return (group != 0 && id != group) || slotTo < from || slotFrom > to;

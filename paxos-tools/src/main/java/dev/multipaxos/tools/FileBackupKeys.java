@@ -6,7 +6,10 @@ import java.io.IOException;
 import javax.crypto.SecretKey;
 import org.jspecify.annotations.Nullable;
 
-/** Uses the key file of the members' storage for backups. */
+/**
+ * Supplies the keys for backups. The keys come from the same key file that the members use to encrypt their data
+ * directories.
+ */
 record FileBackupKeys(StorageKeys keys, boolean requiresEncryption) implements BackupKeys {
 
     /** {@return the keys of the option {@code --keys}; null if it was not given} */

@@ -79,14 +79,15 @@ final class NewMember {
     private boolean allowIncomplete;
 
     /**
-     * {@return whether the user wants to create a member} Any of the three options counts, so that a forgotten {@code
-     * --to} does not look like a finished restore.
+     * {@return whether the user wants to create a member} The result is true if any of {@code --to}, {@code --node} and
+     * {@code --members} was given. A user that forgets {@code --to} therefore gets an error, instead of output that
+     * looks like a finished restore.
      */
     boolean isWanted() {
         return to != null || members != null || node != 0;
     }
 
-    /** {@return a storage in the directory, encrypted if keys were given} */
+    /** {@return a {@link FileStorage} for the directory; the storage is encrypted if keys were given} */
     FileStorage storage(Path directory) {
         StorageKeys given = keys();
         return given == null ? FileStorage.at(directory) : FileStorage.at(directory, given);

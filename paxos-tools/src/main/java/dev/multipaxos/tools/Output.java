@@ -40,8 +40,8 @@ final class Output {
     }
 
     /**
-     * Prints a line of text. Control characters are replaced, because the text may contain untrusted names that must
-     * not move the cursor.
+     * Prints a line of text. Control characters are replaced, because the text may contain untrusted names, and such a
+     * name must not be able to move the terminal's cursor.
      */
     void line(String text) {
         out().println(visible(text));

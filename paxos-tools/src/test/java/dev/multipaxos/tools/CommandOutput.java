@@ -7,8 +7,8 @@ import java.io.StringWriter;
  * The result of a command.
  *
  * @param code the exit code
- * @param out the standard output, which has the results
- * @param err the standard error, which has errors and progress messages
+ * @param out the standard output, which contains the results
+ * @param err the standard error, which contains errors and progress messages
  */
 record CommandOutput(int code, String out, String err) {
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the parsing of connection options and settings files, and their error messages. */
+/** Tests how connection options and settings files are parsed, and how errors in them are reported. */
 class ConnectionTest {
 
     private static final Set<String> NAMES = Set.of("at", "key-store");
@@ -93,7 +93,7 @@ class ConnectionTest {
         assertThat(result.err()).contains("settings, line 1");
     }
 
-    /** The timeout of the commands is longer than that of the test. */
+    /** Each command has a timeout of one hour, so the test times out if a command waits instead of failing. */
     @ParameterizedTest
     @Timeout(120)
     @ValueSource(

@@ -130,7 +130,10 @@ class PaxosLogTest {
         }
     }
 
-    /** Compares the output with a golden file. {@code -Dgolden.write=DIRECTORY} writes the golden files instead. */
+    /**
+     * Compares the output with a golden file. With {@code -Dgolden.write=DIRECTORY}, this method writes the golden file
+     * instead.
+     */
     private void isGolden(String name, CommandOutput result) throws IOException {
         String text = result.out().replace(directory.toString(), "DIRECTORY");
         String written = System.getProperty("golden.write");
@@ -284,7 +287,7 @@ class PaxosLogTest {
             }
             byte[] whole = Files.readAllBytes(file);
             for (int i = 0; i < 40; i++) {
-                // The size of a segment header, or of the other small files.
+                // Flips a bit in the header of a journal segment (84 bytes), or in the first 60 bytes of another file.
                 int used = name.startsWith("journal") ? 84 : 60;
                 int at = random.nextInt(used);
                 flip(file, at);

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Checks that the result of {@code apply} affects only its caller and never stops a member. The tests use three members
- * and a client.
+ * Checks that the result of {@code apply} affects only the caller that proposed the command, and never stops a member.
+ * The tests use three members and a client.
  */
 @Timeout(120)
 class AnswersTest {
@@ -196,8 +196,8 @@ class AnswersTest {
     }
 
     /**
-     * Reads the status from the codec, because decoding is the earliest point at which a caller can see a result. It
-     * happens before the slot is finished.
+     * The test reads the node's status inside the result codec, because decoding is the earliest point at which a
+     * caller can see a result. Decoding happens before the node has finished executing the slot.
      */
     @Test
     void the_status_shows_a_slot_as_executed_as_soon_as_one_of_its_commands_returns() throws IOException {

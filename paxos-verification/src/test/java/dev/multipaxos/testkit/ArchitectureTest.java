@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Enforces the structure that {@code docs/architecture.md} describes: dependencies point inward, the protocol is pure,
- * and every published artifact is a Java module. It reads the compiled classes of the modules that are built before
- * this one, and the sources of the others.
+ * and every published artifact is a Java module. For modules that are built before this module, the test reads the
+ * compiled classes. For the other modules, it reads the sources.
  */
 class ArchitectureTest {
 
@@ -57,7 +57,10 @@ class ArchitectureTest {
 
     private static final String ANNOTATIONS = "org.jspecify.annotations";
 
-    /** The subpackages in dependency order: each may use only those before it. "" is the parent package itself. */
+    /**
+     * The subpackages in dependency order: each subpackage may use only the subpackages that are listed before it. ""
+     * is the parent package itself.
+     */
     private static final Map<String, List<String>> LAYERS = Map.of(
             RUNTIME,
             List.of(
@@ -83,7 +86,7 @@ class ArchitectureTest {
             "dev.multipaxos.transport.netty",
             List.of("io", "tls", "connection", "server", "client", "client.routing", ""));
 
-    /** The exported types that the internal packages of their module may use. */
+    /** The exported types that internal packages of the same module may use. */
     private static final Set<String> PUBLIC_VALUE_TYPES = Set.of(
             "dev.multipaxos.storage.StorageKeys",
             "dev.multipaxos.transport.netty.MemberList",
@@ -303,7 +306,7 @@ class ArchitectureTest {
                                 return switch (owner) {
                                     case "java.lang.System" -> !name.equals("arraycopy");
                                     case "java.lang.Math" -> name.equals("random");
-                                    // Their iteration order differs between JVM runs.
+                                    // The iteration order of the immutable maps and sets differs between JVM runs.
                                     case "java.util.Map", "java.util.Set" ->
                                         name.equals("of") || name.equals("copyOf") || name.equals("ofEntries");
                                     case "java.util.Collections" -> name.equals("shuffle");
@@ -345,7 +348,7 @@ class ArchitectureTest {
         for (String module : modules()) {
             for (Path source : sources(module)) {
                 boolean ours =
-                        !module.equals("examples/getting-started"); // Readers type in that example, so it is minimal.
+                        !module.equals("examples/getting-started"); // Readers retype that example, so it is minimal.
                 if (ours && !source.endsWith("module-info.java")) {
                     Path info = source.resolveSibling("package-info.java");
                     assertThat(info).isRegularFile();

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that a backup can be restored into a new cluster, at any slot that it covers. */
+/** Checks that a backup can be restored into a new cluster, at any slot that the backup covers. */
 class BackupTest {
 
     @TempDir
@@ -349,7 +349,10 @@ class BackupTest {
         assertThat(copy.status().load().sessions()).isZero();
     }
 
-    /** Models a lagging member that has received a snapshot and becomes the only survivor before it restores it. */
+    /**
+     * Models a lagging member that has received a snapshot. All other members are lost before this member restores the
+     * snapshot.
+     */
     @Test
     void an_unverified_snapshot_of_a_survivor_takes_precedence_over_its_votes() throws Exception {
         Membership alone = members(1);

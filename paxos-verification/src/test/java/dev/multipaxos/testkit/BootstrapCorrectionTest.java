@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the bootstrap configuration can be corrected until a storage has voted, and never afterwards (decision
- * 32).
+ * Checks that the bootstrap configuration can be corrected until the node has voted with its data directory, and never
+ * afterwards ({@code docs/decisions/0032}).
  */
 @Timeout(120)
 class BootstrapCorrectionTest {
@@ -51,7 +51,7 @@ class BootstrapCorrectionTest {
         running.clear();
     }
 
-    /** Returns members 1 to {@code count}, each on the base port plus its id. */
+    /** Returns members 1 to {@code count}, where each member's port is {@code port} plus the member's id. */
     private static Membership members(int count, int port) {
         return Membership.of(IntStream.rangeClosed(1, count)
                 .mapToObj(id -> id + "=db" + id + ":" + (port + id))
@@ -184,8 +184,9 @@ class BootstrapCorrectionTest {
     }
 
     /**
-     * Node 1 may vote, because a majority of the others have pinned its storage. The others then switch to another
-     * member list and back. If they forgot the pinned storage, a second storage of node 1 could vote too.
+     * Node 1 may vote, because a majority of the others have pinned (durably recorded) its storage id. The others then
+     * switch to another member list and back. If they forgot the pinned id, a second node 1 with a different disk could
+     * vote too.
      */
     @Test
     void a_member_that_reverts_to_a_member_list_remembers_the_storages_that_it_pinned_under_it() {
@@ -193,7 +194,7 @@ class BootstrapCorrectionTest {
             Membership list = members(count, 7_000);
             PaxosNode<Long, Long> one = start(1, list);
             int needed = (count - 1) / 2 + 1;
-            for (int id = 2; id <= 1 + needed; id++) { // Runs one at a time, so that none of them may vote.
+            for (int id = 2; id <= 1 + needed; id++) { // The other nodes run one at a time, so none of them may vote.
                 PaxosNode<Long, Long> other = start(id, list);
                 int last = id;
                 Cluster.await(() -> !one.status().membership().awaitedFounders().contains(last)
@@ -207,7 +208,8 @@ class BootstrapCorrectionTest {
                 start(id, members(count, 7_100)).close();
                 start(id, list).close();
             }
-            for (int id = 3; id <= count; id++) { // With five members, these suffice to confirm the second storage.
+            // With five members, nodes 3 to 5 suffice to let a second node 1 vote.
+            for (int id = 3; id <= count; id++) {
                 start(id, list);
             }
             if (count == 3) {
@@ -221,7 +223,10 @@ class BootstrapCorrectionTest {
         }
     }
 
-    /** Earlier versions do not record the cluster in which they pinned a storage. */
+    /**
+     * When earlier versions pin (durably record) a peer's storage id, they do not record the cluster to which the peer
+     * belongs.
+     */
     @Test
     void a_storage_pinned_by_an_earlier_version_stays_pinned_after_a_reverted_correction() throws Exception {
         Membership list = members(3, 7_000);
@@ -242,7 +247,10 @@ class BootstrapCorrectionTest {
         assertThat(twin.status().failure()).isInstanceOf(StorageRefused.class).hasMessageContaining("known here by b2");
     }
 
-    /** Commit a9db4e1 wrote the directory. It holds 120 commands, a snapshot in the middle, and two pinned peers. */
+    /**
+     * The data directory was written by the library at commit a9db4e1. The directory holds 120 commands, a snapshot
+     * that covers some of them, and the pinned storage ids of two peers.
+     */
     @Test
     void a_directory_of_an_earlier_version_opens_with_its_snapshot_and_pinned_peers(@TempDir Path place)
             throws Exception {

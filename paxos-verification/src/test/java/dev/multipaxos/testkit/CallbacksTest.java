@@ -59,8 +59,9 @@ class CallbacksTest {
     }
 
     /**
-     * Runs code in the callback of a request that times out because the node's disk is blocked. If the request has
-     * already failed, the callback runs on the caller's thread, so the request is retried.
+     * Runs code in the callback of a request that times out because the node's disk is blocked. If the request fails
+     * before the callback is attached, the callback runs on the caller's thread instead of a node's thread. In that
+     * case this method tries again with a new request.
      */
     private static <T> CompletableFuture<T> whenTimedOut(PaxosNode<Long, Long> node, Callable<T> code) {
         Thread caller = Thread.currentThread();
@@ -75,8 +76,8 @@ class CallbacksTest {
     }
 
     /**
-     * Runs code that waits for a command in the callback of a successful request. A command that times out before it is
-     * sent is never executed, so the code is retried in that case.
+     * Runs the given code in the callback of a successful request. The code proposes a command and waits for it. A
+     * command that times out before it is sent is never executed, so the code is retried in that case.
      *
      * @return the failure of the command that was sent
      */

@@ -14,7 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
-/** Proposes consecutive commands, a few at a time, and records the outcome of each. */
+/** Proposes consecutive numbers as commands, a few at a time, and records the outcome of each command. */
 final class Caller {
 
     private static final int OPEN_MAX = 8;
@@ -65,7 +65,10 @@ final class Caller {
         }
     }
 
-    /** Checks that each successful command was executed once, and that each failure matches the execution count. */
+    /**
+     * Checks that each successful command was executed once, and that a failed command was executed at most once, and
+     * only if its exception reports that it may have been applied.
+     */
     void verify(Map<Long, Long> executed) {
         calls.forEach((command, call) -> verify(command, call, executed.getOrDefault(command, 0L)));
     }

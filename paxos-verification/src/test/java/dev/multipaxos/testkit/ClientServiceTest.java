@@ -176,7 +176,10 @@ class ClientServiceTest {
         }
     }
 
-    /** A client must be able to distinguish an unchanged result from a result that cannot be confirmed. */
+    /**
+     * A watching client must be able to distinguish two cases: the result is unchanged, or the member cannot confirm
+     * that its result is up to date.
+     */
     @Test
     void a_partitioned_member_rejects_a_pending_watch_query() throws Exception {
         try (Cluster cluster = new Cluster(3)) {
@@ -286,8 +289,8 @@ class ClientServiceTest {
             MemoryStorage disk = cluster.disk(1);
             disk.hold();
             Set<Long> unanswered = new HashSet<>();
-            // Submits until the pipeline is full and commands queue up. Without pauses, they could overflow the
-            // mailbox.
+            // Submits until the pipeline is full and commands queue up. The submissions are spaced out, because they
+            // could otherwise overflow the event loop's mailbox.
             Cluster.await(() -> {
                 long next = unanswered.size() + 1L;
                 unanswered.add(next);

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Checks that a leader that shuts down gracefully transfers leadership, so that no follower waits for a timeout. The
- * election timeout is 20 s here, and waiting for it fails the test.
+ * Checks that a leader transfers leadership during a graceful shutdown, so that no follower has to wait for the
+ * election timeout. That timeout is 20 s here, so the test fails if a follower does wait for it.
  */
 @Timeout(120)
 class ClosedLeadersTest {

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class DiskCorruptionTest {
 
-    /** A storage that reports the corruption that a test injects. */
+    /** A storage implementation that reports the corruption that a test injects. */
     private static final class CorruptibleDisk implements InvocationHandler {
         private MemoryStorage disk = new MemoryStorage();
         private volatile @Nullable DamageListener listener;
@@ -121,7 +121,7 @@ class DiskCorruptionTest {
         disks[1].listener().journalDamaged("somewhere", upTo);
         await(() -> disks[1].held(slot) == 0);
         await(() -> taken.size() == 2);
-        disks[1].listener().journalDamaged("somewhere", upTo); // Every scrubbing round repeats the report.
+        disks[1].listener().journalDamaged("somewhere", upTo); // Each background check of the disk reports it again.
         propose(node, 20);
         assertThat(node.snapshot().join()).isGreaterThan(slot);
         await(() -> taken.size() >= 3); // The listener may be notified after the caller.
@@ -136,7 +136,7 @@ class DiskCorruptionTest {
         PaxosNode<Long, Long> node = start(single, 1);
         propose(node, 20);
         long slot = node.snapshot().join();
-        disks[1].listener().snapshotDamaged(new SnapshotStore.Id(1, slot - 1, 7, 7)); // Already replaced.
+        disks[1].listener().snapshotDamaged(new SnapshotStore.Id(1, slot - 1, 7, 7)); // An outdated snapshot.
         disks[1].listener().snapshotDamaged(new SnapshotStore.Id(2, slot, 7, 7)); // Belongs to another group.
         disks[1].listener().snapshotDamaged(new SnapshotStore.Id(1, slot, 7, 7));
         await(() -> taken.size() == 2);
@@ -190,7 +190,7 @@ class DiskCorruptionTest {
 
         PaxosNode<Long, Long> again = start(cluster, 3);
         await(() -> again.status().log().executedSlot() >= slot);
-        await(() -> again.status().snapshot().slot() > 0); // It has received a snapshot.
+        await(() -> again.status().snapshot().slot() > 0); // Node 3 has received a snapshot.
         await(() -> !taken.isEmpty()); // The sender's listener may be notified after the transfer.
         propose(one, 20);
         assertThat(one.status().failure()).isNull();

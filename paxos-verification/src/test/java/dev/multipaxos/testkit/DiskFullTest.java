@@ -213,7 +213,7 @@ class DiskFullTest {
             for (DiskSpace next : List.of(LOW, FULL, new DiskSpace(Level.FULL, 900), DiskSpace.PLENTY)) {
                 set(cluster, 1, next);
                 cluster.node(1)
-                        .read(Consistency.LINEARIZABLE, () -> 0) // Forces a turn of the event loop.
+                        .read(Consistency.LINEARIZABLE, () -> 0) // Forces an iteration of the event loop.
                         .join();
             }
         } // Closing the cluster waits for the listener thread.

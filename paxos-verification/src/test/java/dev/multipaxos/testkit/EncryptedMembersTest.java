@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that encryption at rest and its key are configured for each member independently. */
+/** Checks that each member decides independently whether to encrypt its data at rest, and with which key. */
 @Timeout(120)
 class EncryptedMembersTest {
 

@@ -7,7 +7,7 @@ import java.lang.reflect.Proxy;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Wraps a transport so that a test can run code on the event loop, in the middle of a turn. */
+/** Wraps a transport so that a test can run code on the event loop, in the middle of one of the loop's iterations. */
 final class EventLoopHook {
 
     private final Transport delegate;
@@ -39,7 +39,7 @@ final class EventLoopHook {
 
     /**
      * Runs code on the event loop. A fake client sends an invalid frame, and the code runs when the loop disconnects
-     * it.
+     * that client.
      */
     void runOnLoop(Runnable code) {
         hook = code;

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Checks that {@code System.exit} ends the process from any callback of a node or a client, even though shutdown hooks
- * close both.
+ * Checks that {@code System.exit} ends the process when it is called from any callback of a node or a client. This must
+ * work even though shutdown hooks close the node and the client.
  */
 @Timeout(120)
 @SuppressWarnings("FutureReturnValueIgnored") // The test checks only the effects of the callbacks.

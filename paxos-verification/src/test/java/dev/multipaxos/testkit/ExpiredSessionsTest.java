@@ -46,8 +46,8 @@ class ExpiredSessionsTest {
     }
 
     /**
-     * Proposes commands until one succeeds. A session can expire before its first command. The retry then uses the next
-     * command, because the failed command may have been executed.
+     * Proposes commands until one succeeds. A session can expire before its first command. Each retry uses the next
+     * number as its command, because the failed command may have been executed.
      *
      * @return the command that succeeded
      */

@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A TCP proxy that forwards a local port to another in chunks of random size. When faults are enabled, each direction
- * of each connection fails after a random number of bytes, usually in mid-frame: it is reset, stalls, or drops the
- * remaining data.
+ * A TCP proxy between two local ports. It forwards data in chunks of random size. When faults are enabled, each
+ * direction of each connection fails after a random number of bytes, usually in mid-frame. The proxy then resets the
+ * connection, stalls, or drops the remaining data.
  */
 final class FaultyRelay implements AutoCloseable {
 
@@ -53,7 +53,7 @@ final class FaultyRelay implements AutoCloseable {
         return "127.0.0.1:" + server.getLocalPort();
     }
 
-    /** Resets all connections and injects faults into new ones. */
+    /** Resets all connections and injects faults into new connections. */
     void enableFaults() {
         faultsEnabled = true;
         cut();
@@ -129,7 +129,7 @@ final class FaultyRelay implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // One side has disconnected. The finally block resets the other.
+            // One side has disconnected. The finally block resets the other side.
         } finally {
             reset(from);
             reset(to);

@@ -33,7 +33,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes, witnesses and hosts with the default retention finish a key rotation on request. */
+/**
+ * Tests that nodes, witnesses and hosts finish the rotation of their encryption key on request. They all use the
+ * default retention settings.
+ */
 @Timeout(120)
 class FinishKeyRotationTest {
     private static final String SECRET = "card 4000-1234-5678";

@@ -87,7 +87,9 @@ class FreshnessTest {
         }
     }
 
-    /** With both peers down, the member cannot refresh its state, but knows that it is less than a minute old. */
+    /**
+     * With both peers down, the member cannot refresh its state, but it knows that the state is less than a minute old.
+     */
     @Test
     void an_isolated_member_serves_reads_while_its_state_is_within_the_staleness_bound() {
         try (Cluster cluster = new Cluster(3).startAll()) {

@@ -223,7 +223,7 @@ class HostClientTest {
         }
     }
 
-    /** Stores the id of the last ended session in its sum. */
+    /** When a session ends, stores that session's id in the {@code sum} field. */
     static final class SessionAware extends Sessions {
         @Override
         public void sessionEnded(Context at, long session) {

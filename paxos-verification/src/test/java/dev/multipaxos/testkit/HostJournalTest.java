@@ -26,7 +26,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that the shared journal of a host is compacted without data loss, whatever the state of its groups. */
+/**
+ * Checks that a host compacts the journal that its groups share, and loses no data, regardless of the state of those
+ * groups.
+ */
 class HostJournalTest {
 
     /** Stores the last command, which may have any size. */

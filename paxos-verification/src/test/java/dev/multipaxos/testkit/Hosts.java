@@ -82,7 +82,8 @@ final class Hosts implements AutoCloseable {
         for (int id : ids) {
             running.put(id, settings.apply(builder(id).types(COUNTER)).start());
         }
-        // An initial host follows no leader until the others have pinned its storage, so no host may stop before then.
+        // An initial host follows no leader until the other hosts have durably recorded its storage id. Wait for that,
+        // because no host may stop before then.
         if (ids.length >= FOUNDERS) {
             Cluster.await(
                     () -> IntStream.of(ids).allMatch(id -> get(id).status().catalogLeader() != 0));
@@ -109,7 +110,7 @@ final class Hosts implements AutoCloseable {
                 .join();
     }
 
-    /** Creates the counters g0, g1 and so on, and adds its index to each. */
+    /** Creates the counters g0, g1 and so on, and adds each counter's index to that counter. */
     void createCounters(int count) {
         all(count, i -> get(1).create(COUNTER, "g" + i).thenCompose(group -> group.propose((long) i)));
     }

@@ -18,19 +18,22 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
-/** Tests a disk that hangs after it has been fast enough for the event loop to fsync it directly. */
+/**
+ * Tests disks that hang. A disk is fast at first, so the event loop calls fsync itself instead of leaving it to the
+ * journal thread.
+ */
 class HungDisksTest {
 
     /**
-     * A disk that starts to hang during an fsync on the event loop. If it were blocked at an arbitrary moment, it might
-     * block the journal thread instead, which also writes periodically.
+     * A disk that starts to hang during an fsync on the event loop. The journal thread also writes periodically, so a
+     * disk that started to hang at an arbitrary moment might block that thread instead of the event loop.
      */
     private static final class Hanging {
         private final MemoryStorage disk;
         private volatile boolean isDue;
         private volatile boolean hasHung;
 
-        // These count the commands of hang(). Only the test thread uses them.
+        // These fields count the commands that hang() proposes. Only the test thread uses these fields.
         private long answered;
         private long failed;
 
@@ -38,7 +41,7 @@ class HungDisksTest {
             this.disk = disk;
         }
 
-        /** {@return a view of the storage that allows the event loop to write too} */
+        /** {@return a view of the storage that allows the event loop to write, in addition to the journal thread} */
         DurableStorage storage() {
             return (DurableStorage) Proxy.newProxyInstance(
                     DurableStorage.class.getClassLoader(),
@@ -112,7 +115,8 @@ class HungDisksTest {
     }
 
     /**
-     * While another thread waits for the disk, the event loop keeps sending heartbeats, so no follower would notice.
+     * While another thread waits for the disk, the event loop keeps sending heartbeats. No follower would notice the
+     * hung disk, so the leader must transfer leadership itself.
      */
     @Test
     void a_leader_whose_disk_hangs_for_long_transfers_leadership_and_reports_the_reason() {

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests which storages may vote: at the first start, after a disk wipe, with a duplicate node, and with a stale copy
- * ({@code docs/internals/protocol.md} §8, Identity).
+ * Tests with which disks a node may vote. The cases are the first start, a wiped disk, a duplicate node, and a stale
+ * copy of a data directory ({@code docs/internals/protocol.md} §8, Identity).
  */
 @Timeout(120)
 class IdentityTest {
@@ -77,7 +77,7 @@ class IdentityTest {
             cluster.crash(1);
             cluster.crash(2);
             cluster.start(1);
-            assertServes(cluster.start(2), 3); // Confirmation is durable, so node 3 is no longer needed.
+            assertServes(cluster.start(2), 3); // The permission to vote is durable, so node 3 is no longer needed.
         }
     }
 
@@ -242,7 +242,10 @@ class IdentityTest {
         }
     }
 
-    /** Peers recognize a stale copy by its journal length and boot count, and each start increases both. */
+    /**
+     * Peers recognize a stale copy by its journal length and its boot count (the number of starts). Each start
+     * increases both values, so repeated starts must not make the copy look current.
+     */
     @Test
     void a_stale_copy_is_rejected_however_often_it_is_started() {
         try (Cluster cluster = new Cluster(3)) {
@@ -264,7 +267,9 @@ class IdentityTest {
         }
     }
 
-    /** An operator has copied the disks of members and started the copies, which can reach a real member. */
+    /**
+     * An operator has copied the disks of members and started nodes on the copies. These nodes can reach a real member.
+     */
     @Test
     void a_member_rejected_by_a_copy_of_the_cluster_restarts_with_forget_refusal() {
         try (Cluster cluster = new Cluster(3)) {

@@ -33,7 +33,10 @@ class IdleTimersTest {
     /** The node, slot and deadline of a timer that fired. */
     private record FiredTimer(int node, long slot, long deadline) {}
 
-    /** Sets a single timer the given number of milliseconds ahead, and returns the caller's session id. */
+    /**
+     * A state machine with a single timer. A command sets the timer to fire after the given number of milliseconds, and
+     * returns the caller's session id.
+     */
     private final class Alarm implements StateMachine<Long, Long> {
         private final int node;
         private long deadline;

@@ -63,15 +63,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 class InterruptFlagTest {
     private static final Timing TIMING = Timing.defaults().withCallDeadline(LONG);
 
-    /** A snapshot has this many blocks, so that its stream reaches the file several times in one callback. */
+    /**
+     * A snapshot has this many blocks, so that the snapshot's stream accesses the file several times during one
+     * callback.
+     */
     private static final int BLOCKS = 10;
 
     private static final int BLOCK_BYTES = 64 << 10;
 
-    /** Values are padded, so that the journal soon grows enough for the node to ask for the durable slot. */
+    /**
+     * Values are padded, so that the journal soon grows enough for the node to call {@code durableSlot} on the state
+     * machine.
+     */
     private static final int VALUE_BYTES = 16 << 10;
 
-    /** A store claims at most this many slots, so that the last snapshot covers all that the journal has trimmed. */
+    /**
+     * The state machine's store reports at most this many slots as durable, so that the last snapshot covers all slots
+     * that were trimmed from the journal.
+     */
     private static final int DURABLE_SLOTS = 40;
 
     private final Path directory;
@@ -89,8 +98,8 @@ class InterruptFlagTest {
     }
 
     /**
-     * Records a callback and sets the flag. Skips codecs and callbacks that run inline while the test submits a
-     * request.
+     * Records a callback and sets the interrupt flag. Skips codecs and callbacks that run inline while the test submits
+     * a request.
      */
     private void enter(String callback) {
         if (Thread.currentThread().equals(testThread) && submitting) {
@@ -262,7 +271,10 @@ class InterruptFlagTest {
                 .map(Method::getName);
     }
 
-    /** A node asks for a digest only every ten seconds; InterruptClearingMachineTest covers it with its own clock. */
+    /**
+     * Returns the state machine callbacks that must have run. The list omits {@code digest}, because a node calls it
+     * only every ten seconds. InterruptClearingMachineTest, which has its own clock, covers that callback.
+     */
     private static List<String> machineCallbacks(boolean stored) {
         return Stream.concat(methodsOf(StateMachine.class), stored ? methodsOf(DurableStateMachine.class) : Stream.of())
                 .filter(name -> !name.equals("digest") && !(stored && name.equals("restore")))
@@ -279,8 +291,8 @@ class InterruptFlagTest {
     }
 
     /**
-     * Repeats a request until a library thread has run its callback. The callback of an already completed future runs
-     * on the caller's thread instead.
+     * Repeats a request until a library thread has run the request's callback. The callback of an already completed
+     * future runs on the caller's thread instead.
      */
     private void withCallback(String name, Supplier<CompletableFuture<?>> call) {
         await(() -> {

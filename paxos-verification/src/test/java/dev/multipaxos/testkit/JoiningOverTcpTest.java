@@ -115,12 +115,12 @@ class JoiningOverTcpTest {
         }
     }
 
-    /** Both nodes check that the id is free before the members know of either. */
+    /** Both nodes find the id free, because both check it before the members know of either node. */
     @Test
     void when_two_nodes_join_with_one_id_the_node_that_is_not_added_stops_with_the_reason() throws Exception {
         startAll();
         PaxosNode<Long, Long> one = cluster.join(new Member(4, after[0]), before);
-        cluster.nodes.put(5, one); // Frees the key 4, and lets the cluster close both cluster.nodes.
+        cluster.nodes.put(5, one); // Frees the map key 4, so that the cluster closes both nodes.
         cluster.disks.put(4, new MemoryStorage());
         PaxosNode<Long, Long> other = cluster.join(new Member(4, after[1]), before);
         assertThat(cluster.node(1).members().add(4).future().get(60, TimeUnit.SECONDS))
@@ -157,7 +157,8 @@ class JoiningOverTcpTest {
         AtomicReference<Throwable> failure = new AtomicReference<>();
         Cluster.await(() -> {
             failure.set(catchThrowable(() -> cluster.join(new Member(4, after[0]), before[0], before[1])));
-            // This text means that the connection attempt has no result yet, as when the transport's thread stalls.
+            // This text means that the connection attempt has no result yet, for example because the transport's thread
+            // has stalled.
             return !String.valueOf(failure.get()).contains(" does not respond");
         });
         assertThat(failure.get())

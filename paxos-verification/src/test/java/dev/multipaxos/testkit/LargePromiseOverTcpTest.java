@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Uses the default settings, with which a leader has up to 8 MiB of values in flight. A promise must report all of
- * them.
+ * Tests an election with large promises. With the default settings, a leader has up to 8 MiB of values in flight, and a
+ * promise must report all of these values.
  */
 @Timeout(300)
 class LargePromiseOverTcpTest {
@@ -143,7 +143,8 @@ class LargePromiseOverTcpTest {
                     .transport(NettyTransport.tcp())
                     .start();
         }
-        Cluster.awaitFounded(nodes[1], nodes[2], nodes[3]); // A member whose disk is blocked earlier never votes.
+        // A member never votes if its disk blocks during the bootstrap.
+        Cluster.awaitFounded(nodes[1], nodes[2], nodes[3]);
     }
 
     /** Proposes all values and waits until every member holds them. {@return whether the node is still the leader} */

@@ -66,7 +66,8 @@ class LibrariesTest {
     @Test
     void a_library_that_is_missing_is_named_before_the_storage_is_formatted() throws Exception {
         Class<?> protocolBuffers =
-                Class.forName("com.google.protobuf.CodedInputStream"); // The test module does not read protobuf.
+                // The test module cannot import protobuf classes.
+                Class.forName("com.google.protobuf.CodedInputStream");
         assertThat(startWith(Logger.class))
                 .startsWith("node 1 cannot start: the library needs Protocol Buffers 4.")
                 .contains("com.google.protobuf:protobuf-java");

@@ -108,13 +108,16 @@ class LostSnapshotsTest {
             assertThat(cluster.counter(3).applied)
                     .as("the commands after the older snapshot")
                     .isEqualTo(20);
-            await(() -> again.status().snapshot().slot() >= newer); // It takes a new snapshot immediately.
+            await(() -> again.status().snapshot().slot() >= newer); // The node takes a new snapshot immediately.
             await(() -> !taken.isEmpty()); // The status changes before the listener is notified.
             assertThat(taken).hasSize(1);
         }
     }
 
-    /** A received snapshot may be durable while the journal records from before its installation are lost. */
+    /**
+     * A node may have stored a received snapshot durably, but lost the journal records that it appended before it
+     * installed the snapshot.
+     */
     @Test
     void a_snapshot_ahead_of_the_journal_is_recorded_in_the_journal_only_at_the_first_start() throws IOException {
         for (int id = 1; id <= 3; id++) {
@@ -133,7 +136,8 @@ class LostSnapshotsTest {
         List<Long> installed = new CopyOnWriteArrayList<>();
         cluster.start(3, recordingInstalls(cluster.disk(3), installed, () -> store(cluster.disk(3), slot, content)));
         assertThat(cluster.counter(3).sum).isGreaterThanOrEqualTo(21);
-        await(() -> cluster.disk(3).trimmedUpTo(1) == slot); // Otherwise the next run would trim and record it again.
+        // Otherwise the next run would trim and record the snapshot again.
+        await(() -> cluster.disk(3).trimmedUpTo(1) == slot);
         assertThat(installed).as("recorded at startup and again for the trim").containsExactly(slot, slot);
         assertThat(increment(cluster.node(3))).isEqualTo(22);
         await(() -> cluster.counter(3).sum == 22);
@@ -153,7 +157,10 @@ class LostSnapshotsTest {
         }
     }
 
-    /** Wraps a storage to run an action after it is opened, and to collect the slots of its Installed records. */
+    /**
+     * Wraps a disk. The wrapper runs an action after the disk is opened, and collects the slot of each Installed record
+     * that is appended.
+     */
     private DurableStorage recordingInstalls(MemoryStorage disk, List<Long> installed, Runnable opened) {
         return (DurableStorage) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {DurableStorage.class}, (proxy, method, arguments) -> {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whole nodes join a cluster, replace a dead member, and leave. */
+/** Tests complete nodes that join a cluster, replace a dead member, and leave. */
 @Timeout(120)
 class MembersTest {
 
@@ -93,7 +93,8 @@ class MembersTest {
         get(cluster.node(leader).members().add(4).future());
         get(cluster.node(4).propose(1L));
         long slot = get(cluster.node(4).snapshot());
-        // The journal records the chosen prefix only with the next vote, and any member may lag.
+        // The journal records that a slot is chosen only together with the next vote. Any member may lag, so wait for
+        // all members and then propose one more command.
         Cluster.await(() -> cluster.nodes.values().stream()
                 .allMatch(node -> node.status().log().executedSlot() >= slot));
         Bookmark last = new Bookmark();
@@ -118,8 +119,8 @@ class MembersTest {
         assertThatThrownBy(() -> get(cluster.node(1).members().remove(9).future()))
                 .hasCauseInstanceOf(PaxosException.NotExecuted.class)
                 .hasMessageContaining("node 9 is not a member");
-        // If the event loop stalls before the deadline, it cannot send or withdraw the request, and reports another
-        // error.
+        // If the event loop stalls before the deadline, it cannot send or withdraw the request, and the change fails
+        // with a different error. The test then retries.
         Cluster.await(() -> cluster.node(1)
                 .members()
                 .withDeadline(Duration.ofSeconds(2))
@@ -180,7 +181,8 @@ class MembersTest {
         int good = 6 - leader - full;
         cluster.disk(full).pretend(new DiskSpace(DiskSpace.Level.FULL, 1_000));
         assertThat(get(noticed).isFull()).isTrue();
-        // The leader learns of the full disk first.
+        // The request comes from the member with the full disk, so the leader learns of that disk before it receives
+        // the request.
         MembershipChange change = cluster.node(full).members().remove(good);
         Cluster.await(() -> change.progress().why().contains("the disk of node " + full + " is nearly full"));
         assertThat(get(cluster.node(leader).propose(5L))).isEqualTo(5);

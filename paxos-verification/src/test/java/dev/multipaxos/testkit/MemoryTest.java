@@ -40,7 +40,10 @@ class MemoryTest {
     private final List<PaxosNode<Bytes, Bytes>> nodes = new ArrayList<>();
     private final Queue<WeakReference<byte[]>> executed = new ConcurrentLinkedQueue<>();
 
-    /** Keeps no state and returns a slice of the command. It tracks each command's array with a weak reference. */
+    /**
+     * A state machine that keeps no state and returns a slice of the command. It tracks each command's array with a
+     * weak reference.
+     */
     private final class Stateless implements StateMachine<Bytes, Bytes> {
         @Override
         public Bytes apply(Context at, Bytes command) {

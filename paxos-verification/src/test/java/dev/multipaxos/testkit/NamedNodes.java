@@ -42,7 +42,10 @@ final class NamedNodes implements AutoCloseable {
         return root.resolve(name);
     }
 
-    /** Starts a member of the cluster that is bootstrapped by the given nodes, or by this one alone. */
+    /**
+     * Starts a member. The ids in {@code initial} are the cluster's initial members. If that list is empty, the node
+     * bootstraps a cluster alone.
+     */
     PaxosNode<Long, Long> member(String directory, int id, StateMachine<Long, Long> machine, int... initial) {
         Membership members = Membership.of(IntStream.of(initial.length == 0 ? new int[] {id} : initial)
                 .mapToObj(node -> new Member(node, address(node)))

@@ -33,7 +33,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests reads from the nearest host, with real threads, files and sockets. A query returns the id of its host. */
+/**
+ * Tests reads from the nearest host, with real threads, files and sockets. A query returns the id of the host that runs
+ * it.
+ */
 class NearestHostTest {
 
     private static final Duration NEVER = Duration.ofHours(1);
@@ -44,10 +47,13 @@ class NearestHostTest {
     /** These hosts do not respond to group lookups, so they are never the nearest. They still respond to requests. */
     private volatile Set<Integer> far = Set.of();
 
-    /** These hosts do not respond to requests. They still respond to group lookups, unless they are also far. */
+    /**
+     * These hosts do not respond to requests. They still respond to group lookups, unless they are also in {@link
+     * #far}.
+     */
     private volatile Set<Integer> mute = Set.of();
 
-    /** These hosts respond to queries from slot 0, like a host to which a group is moving. */
+    /** These hosts report slot 0 in their query results, as a host does while a group is moving to it. */
     private volatile Set<Integer> empty = Set.of();
 
     NearestHostTest(@TempDir Path directory) {

@@ -44,7 +44,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An operator works with three members, some of which are isolated, stuck, or of an earlier version. */
+/**
+ * Tests an {@link Operator} against three members, some of which are isolated, are stuck, or run an earlier version.
+ */
 @Timeout(120)
 class OperatorFailoverTest {
     private static final Duration LONG = Duration.ofSeconds(60);
@@ -54,7 +56,10 @@ class OperatorFailoverTest {
     @TempDir
     private Path root;
 
-    /** Maps an address and a request to the request that is sent, or to a response in place of the member's. */
+    /**
+     * Intercepts each request to an address. It returns either the request to send, or a fake response that replaces
+     * the member's response.
+     */
     private volatile BiFunction<String, Operate, ClientMessage> fault = (address, request) -> request;
 
     private volatile FollowStatus last = new FollowStatus(0, 0, Duration.ZERO, "");
@@ -106,7 +111,10 @@ class OperatorFailoverTest {
                 .array());
     }
 
-    /** Makes the first member that receives the task always return the given response. {@return its address} */
+    /**
+     * Breaks the first member that receives the task: that member always returns the given response to the task.
+     * {@return that member's address}
+     */
     private AtomicReference<String> breakFirst(Task task, Operated response) {
         AtomicReference<String> broken = new AtomicReference<>("");
         fault = (address, request) -> request.task() == task

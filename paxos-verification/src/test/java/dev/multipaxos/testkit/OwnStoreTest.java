@@ -133,7 +133,10 @@ class OwnStoreTest {
         }
     }
 
-    /** Otherwise the next start would execute the command that is still running, and apply it twice. */
+    /**
+     * If the lock were released earlier, a restarted node would execute the command that is still running, so the
+     * command would be applied twice.
+     */
     @Test
     void the_storage_stays_locked_until_a_running_apply_returns(@TempDir Path directory) throws Exception {
         CountDownLatch begun = new CountDownLatch(1);

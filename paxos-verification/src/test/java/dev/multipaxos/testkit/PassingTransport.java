@@ -4,7 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport;
 import java.io.IOException;
 
-/** Forwards all calls to another transport. Tests subclass it to modify or observe some of them. */
+/** Forwards all calls to another transport. Tests subclass it to modify or observe some of the calls. */
 public class PassingTransport implements Transport {
     protected final Transport under;
 

@@ -43,7 +43,7 @@ final class QuietService {
         }
     }
 
-    /** Sends requests of which some succeed, some fail and some time out. */
+    /** Sends many requests. Some succeed, some fail and some time out. */
     private static void work(Service<Long, Long> service) {
         List<CompletableFuture<?>> calls = new ArrayList<>();
         try (PaxosClient<Long, Long> passing = service.newClient()) {

@@ -42,7 +42,7 @@ class RequestIdsAfterRestartTest {
                     public void onMessage(Envelope envelope, Message message) {}
 
                     @Override
-                    public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+                    public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
                         if (controlMessage instanceof ControlMessage.ReadIndex question) {
                             requestIds.add("read " + question.id());
                         } else if (controlMessage instanceof ControlMessage.Forward forward) {

@@ -17,7 +17,7 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
- * Three members with any state machine, and a client, connected over local sockets.
+ * Runs three members and a client, all connected over local sockets. The members can use any state machine.
  *
  * @param <C> the type of commands
  * @param <R> the type of results

@@ -95,7 +95,7 @@ class SharedThreadTest {
         assertNoThreadsLeft();
     }
 
-    /** The order of resources in a try-with-resources statement can cause this. */
+    /** The order of resources in a try-with-resources statement can cause a transport to be closed before its node. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void a_node_shuts_down_even_if_the_application_closes_its_transport_first(boolean shares) {

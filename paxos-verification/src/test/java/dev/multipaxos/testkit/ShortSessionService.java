@@ -23,8 +23,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three members behind {@link Relays}, with a very short session timeout. The public API cannot set that timeout, so
- * each member is a {@link SteppedNode} on a dedicated thread.
+ * Runs three members that are reached through {@link Relays} and have a very short session timeout. The public API
+ * cannot set that timeout, so each member is a {@link SteppedNode} on a dedicated thread.
  */
 final class ShortSessionService implements AutoCloseable {
 
@@ -157,7 +157,7 @@ final class ShortSessionService implements AutoCloseable {
         members.put(id, new Running(machine, SteppedNode.start(settings, wiring)));
     }
 
-    /** Simulates a power loss of a member and restarts it. */
+    /** Simulates a power loss on a member, and then restarts the member. */
     void crash(int id) throws Exception {
         MemoryStorage left = requireNonNull(disks.get(id)).crash();
         requireNonNull(members.get(id)).end();

@@ -21,11 +21,14 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Sends commands and results with sizes near the batch, chunk and frame limits from a client and back. */
+/**
+ * Sends commands from a client and receives them back as results. Their sizes are near the batch, chunk and frame
+ * limits.
+ */
 @Timeout(300)
 class SizesOverTcpTest {
 
-    /** Returns each command, and keeps a running hash of all commands. */
+    /** Returns each command as its own result, and keeps a running hash of all commands. */
     private static final class Echo implements StateMachine<Bytes, Bytes> {
         private long hash;
 

@@ -9,11 +9,11 @@ import java.util.Queue;
 /** Settings and helpers for tests of snapshots. */
 final class SnapshotSupport {
 
-    /** Takes a snapshot after every few commands, and trims the log up to it immediately. */
+    /** Takes a snapshot after every few commands, and immediately trims the log up to that snapshot. */
     static final Retention SMALL =
             Retention.defaults().withSnapshotEveryBytes(2_000).withKeepBytes(0).withUnverifiedSnapshotLogBytes(0);
 
-    /** Takes snapshots only on request, and trims the log up to them immediately. */
+    /** Takes a snapshot only on request, and immediately trims the log up to that snapshot. */
     static final Retention ON_DEMAND = SMALL.withSnapshotEveryBytes(0);
 
     private SnapshotSupport() {}

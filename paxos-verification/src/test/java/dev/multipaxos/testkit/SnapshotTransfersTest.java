@@ -28,7 +28,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests snapshot transfers to a node that was offline until the others had trimmed the slots that it needs. */
+/**
+ * Tests snapshot transfers to a lagging node. The node stays offline until the other nodes have trimmed the slots that
+ * it needs.
+ */
 @Timeout(120)
 class SnapshotTransfersTest {
 
@@ -162,7 +165,10 @@ class SnapshotTransfersTest {
         assertThat(received).as("one transfer was enough").hasSize(1);
     }
 
-    /** Starts a transfer to node 3 in which all chunks are dropped while node 3 keeps asking. {@return the sender} */
+    /**
+     * Starts a snapshot transfer to node 3 that makes no progress: node 3 keeps requesting chunks, but every chunk is
+     * dropped. {@return the sender}
+     */
     private int startStalledTransfer() {
         paddingBytes = 1 << 16;
         cluster.retention = Retention.defaults()

@@ -168,7 +168,8 @@ class SnapshotsTest {
         single.retention = SMALL;
         PaxosNode<Long, Long> node = single.start(1);
         single.disk(1).failNextSnapshot("no space left on device");
-        // The loop does not depend on the journal's growth rate or the time of the first attempt.
+        // Loops until a snapshot exists, regardless of how fast the journal grows or when the first snapshot is
+        // attempted.
         while (node.status().snapshot().slot() == 0) {
             increment(node);
         }
@@ -244,7 +245,10 @@ class SnapshotsTest {
         assertThat(single.counter(1).restored).isZero();
     }
 
-    /** Returns the slot of the only command. The status may show it only after the command has returned. */
+    /**
+     * Returns the slot of the only command. The method waits, because the node's status may still lack that slot when
+     * the command returns.
+     */
     private static long executedSlot(PaxosNode<?, ?> node) {
         await(() -> node.status().log().executedSlot() > 0);
         return node.status().log().executedSlot();
@@ -305,7 +309,7 @@ class SnapshotsTest {
                 .isLessThan(10L * (16 << 10));
     }
 
-    /** Files may be deleted while this method sums their sizes. */
+    /** Sums the sizes of the files in a directory, and tolerates files that are deleted in the meantime. */
     private static long size(Path directory) {
         File[] files = directory.toFile().listFiles();
         return Stream.of(Objects.requireNonNull(files)).mapToLong(File::length).sum();

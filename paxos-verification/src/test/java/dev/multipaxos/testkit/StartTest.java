@@ -53,7 +53,10 @@ class StartTest {
         assertThat(node.propose(1L).join()).isEqualTo(sum);
     }
 
-    /** Writes a journal of which the next start replays all commands, or all but the last. */
+    /**
+     * Runs a node to write the given number of commands to its journal. The next start replays either all of these
+     * commands or all but the last.
+     */
     private void serve(int commands) {
         try (PaxosNode<Long, Long> node = node().start()) {
             for (int i = 1; i <= commands; i++) {

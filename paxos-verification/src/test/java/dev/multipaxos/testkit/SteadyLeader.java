@@ -9,8 +9,8 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
- * Starts three members with node 1 as the leader, which it remains even if threads stall for seconds. Use it in tests
- * that depend on a fixed leader and do not wait for an election.
+ * Starts three members with node 1 as the leader. Node 1 remains the leader even if threads stall for seconds. Use this
+ * class in tests that depend on a fixed leader and do not wait for an election.
  */
 final class SteadyLeader {
 
@@ -30,8 +30,9 @@ final class SteadyLeader {
     }
 
     /**
-     * Starts three members. To keep the first election short, node 3 wins it with the normal timeouts. It then
-     * transfers leadership and restarts with the long election timeout of the others.
+     * Starts three members. Nodes 1 and 2 have a long election timeout. To keep the first election short, node 3 starts
+     * with the normal timeouts and wins that election. Node 3 then transfers leadership to node 1 and restarts with the
+     * long election timeout.
      *
      * @param usual the timing with a short election timeout
      * @param member starts a member on its existing disk

@@ -8,15 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Received commands, validated and split at command boundaries into pieces that fit into a batch. The bytes are copied
- * only if most of them are rejected, so that a few bytes do not retain a large frame.
+ * Holds received commands after they have been validated and split into pieces. Each piece consists of whole commands
+ * and fits into a batch. The pieces normally share the memory of the received frame. If most of the frame's bytes are
+ * rejected, the pieces are copied instead, so that a few accepted bytes do not keep a large frame in memory.
  *
- * @param batchSplitter the pieces; each is within the size limit or holds a single command
+ * @param pieces the pieces; each is within the size limit or holds a single command
  * @param count the number of commands in all pieces
- * @param refused the rejected commands, which are in no piece
- * @param sessions the session of each run of consecutive commands from one session
+ * @param refused the rejected commands, which are not included in any piece
+ * @param sessions the session ids of the accepted commands, in order; consecutive commands from the same session share
+ *     one entry
  */
-record BatchSplitter(List<Piece> batchSplitter, int count, List<Refused> refused, List<Long> sessions) {
+record BatchSplitter(List<Piece> pieces, int count, List<Refused> refused, List<Long> sessions) {
 
     /**
      * Consecutive commands.
@@ -28,7 +30,8 @@ record BatchSplitter(List<Piece> batchSplitter, int count, List<Refused> refused
     /**
      * A command that must not enter the log.
      *
-     * @param why the human-readable reason, truncated because it may come from the application
+     * @param why the human-readable reason. It is truncated because it may come from the application and so may have
+     *     any length
      */
     record Refused(long session, long sequence, String why) {
         private static final int WHY_CHARS_MAX = 500;
@@ -59,12 +62,12 @@ record BatchSplitter(List<Piece> batchSplitter, int count, List<Refused> refused
             cutter.next(command);
         }
         cutter.cut();
-        BatchSplitter batchSplitter = new BatchSplitter(cutter.pieces, cutter.total, cutter.refused, cutter.sessions);
-        return 2 * batchSplitter.bytes() < commands.length() ? batchSplitter.copied() : batchSplitter;
+        BatchSplitter pieces = new BatchSplitter(cutter.pieces, cutter.total, cutter.refused, cutter.sessions);
+        return 2 * pieces.bytes() < commands.length() ? pieces.copied() : pieces;
     }
 
     private BatchSplitter copied() {
-        List<Piece> own = batchSplitter.stream()
+        List<Piece> own = pieces.stream()
                 .map(piece -> new Piece(Bytes.wrap(piece.commands().toArray()), piece.count()))
                 .toList();
         return new BatchSplitter(own, count, refused, sessions);
@@ -73,7 +76,7 @@ record BatchSplitter(List<Piece> batchSplitter, int count, List<Refused> refused
     /** Returns the total size of the pieces. */
     int bytes() {
         int bytes = 0;
-        for (Piece piece : batchSplitter) {
+        for (Piece piece : pieces) {
             bytes += piece.commands().length();
         }
         return bytes;

@@ -17,9 +17,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects commands while slots are in flight, and closes a batch as soon as the pipeline has capacity. Batches
- * therefore grow with the load on the disk, without a timer ({@code docs/internals/protocol.md} §11). Owned by the
- * event loop.
+ * Collects commands while slots are in flight, and closes a batch as soon as the pipeline has capacity. No timer is
+ * involved: when the disk is busy, slots stay in flight longer, so more commands accumulate and the batches grow
+ * ({@code docs/internals/protocol.md} §11). Owned by the event loop.
  */
 public final class Batcher {
 
@@ -27,6 +27,7 @@ public final class Batcher {
     interface Origin {
         /**
          * Reports that some of the sender's commands were proposed in a slot.
+         *
          * @param bytes the size of those commands
          */
         void proposed(int bytes);
@@ -34,6 +35,7 @@ public final class Batcher {
         /**
          * Reports that some of the sender's commands were dropped before entering a slot, because this node is no
          * longer the leader or its disk is full.
+         *
          * @param bytes the size of those commands
          */
         void dropped(int bytes);
@@ -53,7 +55,7 @@ public final class Batcher {
         }
     }
 
-    /** While this many slots are in flight, a batch that is not full waits until one of them is chosen. */
+    /** While this many slots are in flight, a batch that is not full waits until one of those slots is chosen. */
     static final int SLOTS_IN_FLIGHT = 4;
 
     /** The minimum interval between clock reads. Timestamps have a resolution of one millisecond. */
@@ -67,9 +69,13 @@ public final class Batcher {
     private final List<Chunk> closing = new ArrayList<>();
     private long waitingBytes;
     private boolean isCrowded;
-    private long clockReadNanos; // when the clocks were last read; initially 0, which may lie in the future
+    // when the clocks were last read; the initial 0 may lie in the future, as nanoTime can be negative
+    private long clockReadNanos;
 
-    /** Creates a batcher for a log without sessions, which needs no grace after an outage. */
+    /**
+     * Creates a batcher for a log without sessions. Such a batcher needs no {@link SessionGrace}, which extends the
+     * session timeouts after an outage.
+     */
     public Batcher(int batchBytes, RequestBudget requestBudget, LogClock clock) {
         this(batchBytes, requestBudget, clock, null);
     }
@@ -86,7 +92,10 @@ public final class Batcher {
         clock.onOpenSessions(ids);
     }
 
-    /** Adds a local command. Its call, if any, remains counted against the budget. */
+    /**
+     * Adds a local command. If a call is waiting for the command, that call remains counted against the {@link
+     * RequestBudget}.
+     */
     public void add(Command command, @Nullable ProposeCall<?> call) {
         if (call != null) {
             call.inBatcher();
@@ -95,8 +104,8 @@ public final class Batcher {
     }
 
     /**
-     * Adds remote commands that were already counted against the budget. They must fit into one batch, unless they are
-     * a single command.
+     * Adds remote commands that were already counted against the budget. If there is more than one command, the
+     * commands together must fit into one batch.
      */
     public void add(Bytes commands, int count, Origin origin) {
         add(new Chunk(null, null, commands, origin, count, commands.length()));
@@ -109,6 +118,7 @@ public final class Batcher {
 
     /**
      * Proposes as many batches as the pipeline allows.
+     *
      * @return whether a value was proposed
      */
     public boolean propose(Driver driver, long nowNanos) {
@@ -126,7 +136,10 @@ public final class Batcher {
         return replica.slotIn() != slotIn;
     }
 
-    /** Records that this node proposes nothing in this turn, because its disk is full or its backlog is too large. */
+    /**
+     * Records that this node proposes nothing in this event loop iteration, because its disk is full or its backlog is
+     * too large.
+     */
     public void blocked(long nowNanos) {
         if (grace != null) {
             grace.blocked(nowNanos);
@@ -146,13 +159,13 @@ public final class Batcher {
             }
         }
         if (!proposed && waiting.isEmpty() && replica.isLeader() && clock.isTimerDue()) {
-            clock.sessionRefresh().advanceTime(); // no command is waiting that would advance log time
+            clock.sessionRefresh().advanceTime(); // there is no waiting command to advance log time
             proposed = renewSessions(driver);
         }
         return proposed;
     }
 
-    /** Proposes a separate batch ahead of all waiting commands. The window must have a free slot. */
+    /** Proposes a separate batch ahead of all waiting commands. The pipeline must have room for another slot. */
     public void proposeNow(Driver driver, Bytes batch, long nowNanos) {
         readClocks(driver.replica(), nowNanos);
         long stamp = grace == null || grace.permitsCurrentTime(driver.replica(), nowNanos)
@@ -175,7 +188,10 @@ public final class Batcher {
         }
     }
 
-    /** Proposes separate batches that keep all sessions alive while log time catches up. */
+    /**
+     * Proposes separate batches of keep-alives for all sessions, so that no session expires while log time catches up
+     * with the clock.
+     */
     private boolean renewSessions(Driver driver) {
         Replica replica = driver.replica();
         SessionRefresh sessionRefresh = clock.sessionRefresh();
@@ -189,7 +205,10 @@ public final class Batcher {
         return proposed;
     }
 
-    /** Removes and returns the next batch. It is empty if all its calls have already ended. */
+    /**
+     * Removes the commands of the next batch from the queue, and returns the batch. The batch is empty if the calls for
+     * all those commands have already ended.
+     */
     private Bytes close(long nowNanos) {
         int size = 0;
         for (Chunk next = waiting.peek(); next != null; next = waiting.peek()) {
@@ -241,7 +260,10 @@ public final class Batcher {
         }
     }
 
-    /** Removes local calls that have ended. They no longer count against the budget, so they must not stay queued. */
+    /**
+     * Removes local calls that have ended. Such calls no longer count against the budget, so the queue would be
+     * unbounded if they stayed in it.
+     */
     public void forgetEnded() {
         waiting.removeIf(chunk -> {
             boolean over = chunk.isOver(); // read only once, because the apply thread may end the call concurrently
@@ -287,8 +309,8 @@ public final class Batcher {
     }
 
     /**
-     * Sets whether other groups keep the disk and network busy. In that case a second slot in flight only makes the
-     * batches smaller.
+     * Sets whether other groups keep the disk and network busy. If they do, a batch that is not full waits until no
+     * slot is in flight, because a second slot in flight would only make the batches smaller.
      */
     public void crowded(boolean now) {
         isCrowded = now;

@@ -11,11 +11,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pending call of the application. It completes exactly once, with a result or a failure; the first thread to
- * complete it wins.
+ * A pending call that the application has made. The call completes exactly once, with a result or a failure. If several
+ * threads try to complete the call, the first thread determines the outcome.
  *
- * <p>The apply thread completes the future directly, because a thread handoff for every result would be too slow. Other
- * threads complete it through {@link Callbacks}, because the stages that the application has chained to it may be slow.
+ * <p>The apply thread, which runs the state machine, completes the call's future directly, because handing every result
+ * to another thread would be too slow. Other threads leave the completion to {@link Callbacks}. Completing a future
+ * runs the stages that the application has chained to the future, and those stages may be slow.
+ *
  * @param <T> the result type
  */
 public abstract class Call<T> implements LoopEvent<CallEvents> {
@@ -33,6 +35,7 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
 
     /**
      * Creates a call that has already been counted against its budget.
+     *
      * @param requestBudget that budget
      * @param bytes the size that was counted
      * @param deadlineNanos when the call times out, on the clock of {@link System#nanoTime}
@@ -47,13 +50,19 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
         return future;
     }
 
-    /** Sets the executor for the stages chained to the future. Must be called before the call is published. */
+    /**
+     * Sets the executor for the stages chained to the future. This method must be invoked before other threads can see
+     * this call.
+     */
     public void useCallbacks(Callbacks by) {
         callbacks = by;
         future = new CallFuture<>(endsOnSnapshots() ? by.endingSnapshots : by.endingCalls);
     }
 
-    /** Starts measuring the latency if a meter is registered. Must be called before the call is published. */
+    /**
+     * Starts measuring the latency if a meter is registered. This method must be invoked before other threads can see
+     * this call.
+     */
     public void measureBy(Meters meters) {
         Meters.Begun begun = meters.call();
         if (begun != null) {
@@ -108,8 +117,8 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
     public abstract void expire();
 
     /**
-     * Completes the future. The budget is released only here, which bounds the number of calls that wait for slow
-     * callbacks.
+     * Completes the future. The call counts against the budget until this point, so the budget also limits the number
+     * of calls that are queued after slow callbacks.
      */
     private void completeFuture(T answer) {
         requestBudget.leave(1, bytes);

@@ -24,7 +24,7 @@ public interface CallEvents {
     /** Handles the application's request to inspect the last slots. */
     void onSlotsWanted(SlotsCall call);
 
-    /** {@return the pending proposals, to be notified when their session is opened or lost} */
+    /** {@return the tracker of pending proposals, which must be notified when this node's session is opened or lost} */
     PendingProposals proposals();
 
     /** Handles commands whose validation has finished. */

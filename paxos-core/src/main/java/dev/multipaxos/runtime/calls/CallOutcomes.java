@@ -6,7 +6,8 @@ import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 
 /**
- * Delivers the result of a command to the local application if it proposed the command, otherwise to a client.
+ * Delivers the result of a command. If the local application proposed the command, the result goes to the application.
+ * Otherwise it goes to a client.
  *
  * @param proposals the application's calls
  * @param clients the clients' commands

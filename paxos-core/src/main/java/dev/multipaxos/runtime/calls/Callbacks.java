@@ -18,12 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the stages that the application has chained to calls that the event loop completes. They run in order on a
- * separate thread. If one blocks for more than a moment, another thread runs the remaining ones. The threads exist only
- * while there is work ({@code docs/decisions/0031}).
+ * Runs the application's callbacks when the event loop completes a call. The callbacks are the stages that the
+ * application has chained to the call's future. They run in order on a separate thread. If a callback blocks for more
+ * than a moment, another thread runs the remaining callbacks. The threads exist only while there is work ({@code
+ * docs/decisions/0031}).
  *
- * <p>Before {@link #begin}, and therefore always in a node without threads, each callback runs on the thread that
- * submits it. Thread-safe.
+ * <p>Until {@link #begin} is called, each callback runs on the thread that submits it. A node that has no threads of
+ * its own never calls that method. Thread-safe.
  */
 public final class Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
@@ -43,6 +44,7 @@ public final class Callbacks {
 
     /**
      * Creates an instance that has no threads yet.
+     *
      * @param apply the job that runs the state machine
      * @param snapshots the job that writes snapshots
      */
@@ -61,13 +63,13 @@ public final class Callbacks {
         return NodeThread.isDoing(apply) || NodeThread.isDoing(snapshots);
     }
 
-    /** Moves callbacks to separate threads. Must be called before the node's threads start. */
+    /** Makes all later callbacks run on separate threads. Must be called before the node's threads start. */
     public void begin(ThreadFactory factory) {
         threads = new ThreadPoolExecutor(
                 0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), factory);
     }
 
-    /** Schedules a callback to run after those that were submitted earlier. */
+    /** Schedules a callback to run after all previously submitted callbacks. */
     public void execute(Runnable callback) {
         ThreadPoolExecutor by = threads;
         if (by == null) {
@@ -84,8 +86,7 @@ public final class Callbacks {
     }
 
     /**
-     * Starts work on a thread, and returns whether that succeeded. Failing to create a thread is no reason to stop the
-     * node.
+     * Starts work on a thread, and returns whether that succeeded. If no thread can be created, the node keeps running.
      */
     private static boolean tryStart(ThreadPoolExecutor by, Runnable work) {
         try {

@@ -10,7 +10,10 @@ import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
 import java.util.Set;
 
-/** The application's request for a membership change. This node reads the outcome from its own log. */
+/**
+ * The application's request for a membership change. The node that received the request reads the outcome from its own
+ * log.
+ */
 public final class ChangeCall extends Call<Set<Integer>> implements MembershipChange {
 
     private final Members.Request request;
@@ -18,7 +21,8 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     private volatile MembershipChange.Progress progress =
             new MembershipChange.Progress(Stage.WAITING, 0, 0, "no leader has responded yet");
     private volatile boolean cancelled;
-    // The membership version when the loop first saw the call. The loop owns this and the following fields.
+    // The membership version when the event loop first saw the call. The event loop owns this field and the following
+    // fields.
     private long base = -1;
     private final PendingChangeLeaders leaders;
     private boolean proposed; // a leader or the log has reported the change as proposed
@@ -113,8 +117,8 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     }
 
     /**
-     * Withdraws the request if it is not in the log and was cancelled or is close to its deadline. The leader must
-     * confirm the withdrawal, or else the change could still take effect.
+     * Withdraws the request if it was cancelled or is close to its deadline. A request that is already in the log is
+     * not withdrawn. The leader must confirm the withdrawal, or else the change could still take effect.
      */
     public void withdrawIfDue(long nowNanos) {
         if (!proposed

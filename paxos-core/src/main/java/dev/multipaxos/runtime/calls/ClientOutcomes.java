@@ -18,14 +18,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends command results to clients, with all results since the last flush in one frame per connection. A session is
- * watched from its first command on. A result that no client awaits is harmless.
+ * Sends command results to clients. For each connection, all results since the last flush are combined into one frame.
+ * Once a session's first command has arrived on a connection, the session's results are routed to that connection. It
+ * does no harm if no client is waiting for a result.
  *
  * <p>Owned by the apply thread.
  */
 public final class ClientOutcomes {
 
-    /** The maximum size of a result in a frame, apart from its payload. */
+    /** The maximum number of bytes that a result takes up in a frame, not counting the result's payload. */
     static final int RESULT_OVERHEAD_BYTES = 64;
 
     /** The maximum number of idle writers that are kept for reuse. */
@@ -42,7 +43,7 @@ public final class ClientOutcomes {
     private long slot; // the slot being executed
     private volatile long answeredUpTo;
 
-    // Commands of one session arrive in runs, so the last lookup is cached.
+    // Consecutive commands often belong to the same session, so the last lookup is cached.
     private long lastSession;
     private @Nullable Connection lastConnection;
 
@@ -53,9 +54,9 @@ public final class ClientOutcomes {
     /**
      * Creates the sender.
      *
-     * @param gatheredBytesMax the maximum size of a frame of batched results; a client that is unaware of raised limits
-     *     must be able to read it
-     * @param answerBytesMax the maximum size of one result, which gets its own frame if necessary
+     * @param gatheredBytesMax the maximum size of a frame of batched results. A client must be able to read such a
+     *     frame even if the client does not know that the cluster has raised its limits
+     * @param answerBytesMax the maximum size of one result; a large result gets its own frame if necessary
      * @param mailbox receives the frames
      */
     public ClientOutcomes(int gatheredBytesMax, int answerBytesMax, Mailbox<? extends CallEvents> mailbox) {
@@ -64,7 +65,10 @@ public final class ClientOutcomes {
         this.mailbox = mailbox;
     }
 
-    /** Routes future results of a session, or of the {@code OPEN} with this number, to a connection. */
+    /**
+     * Routes the future results of a session to a connection. For an {@code OPEN} command, which has no session yet,
+     * {@code session} is the number that identifies the command.
+     */
     void watch(long session, long connection) {
         Connection watcher = byId.computeIfAbsent(connection, Connection::new);
         Connection before = bySession.put(session, watcher);
@@ -167,7 +171,7 @@ public final class ClientOutcomes {
 
     /**
      * Queues a message for a client. If the queued responses exceed their limit, one of the clients is disconnected,
-     * like a client that reads too slowly. Any thread may call this.
+     * just as if it were reading too slowly. Any thread may call this.
      */
     public static void reply(Mailbox<? extends CallEvents> mailbox, long connection, ClientMessage message) {
         reply(mailbox, new ClientReply(connection, ClientCodec.head(message), ClientCodec.body(message)));

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link RequestBudget}
- * budget until it completes.
+ * until it completes.
  *
  * <p>Owned by the event loop. Like every read, a query runs on the apply thread.
  */
@@ -33,10 +33,13 @@ final class ClientQueries {
 
     private static final int TEXT_CHARS_MAX = 500;
 
-    /** The interval at which a watching client repeats its query, which lets it detect a partitioned member. */
+    /**
+     * The interval at which a client repeats a watch query (a query that waits for its result to change). The
+     * repetition lets the client detect that the member is partitioned from the cluster.
+     */
     private static final long WATCH_NANOS = 5_000_000_000L;
 
-    /** Watch queries have a separate budget of {@code Limits.pendingBytes} divided by this number. */
+    /** Watch queries have a separate budget. Its size is {@code Limits.pendingBytes} divided by this number. */
     private static final int WATCHING_SHARE = 16;
 
     private final int answerBytesMax;
@@ -112,7 +115,7 @@ final class ClientQueries {
         private final AtomicBoolean over = new AtomicBoolean();
         private volatile @Nullable Bytes query; // null once completed
         private @Nullable String topic; // set by the apply thread when the query starts watching
-        private volatile boolean waits; // whether it is waiting for a changed result
+        private volatile boolean waits; // whether the query is waiting for its result to change
 
         ClientQuery(long connection, Caller caller, ClientMessage.Query query, RequestBudget taken, long deadline) {
             this.taken = taken;
@@ -198,12 +201,12 @@ final class ClientQueries {
         }
 
         /**
-         * Registers the query to run again after a change, because its result is the one that the client already has.
+         * Registers the query to run again after a change, because the client already has the current result.
          */
         private void wait(Bytes asked) {
             if (!waits) {
                 topic = execution.topicOf(asked);
-                waits = true; // set first, so that a concurrent expiry queues the removal after the add
+                waits = true; // set before adding the watch, so that a concurrent expiry removes the watch afterwards
                 execution.watches().add(topic, this);
             }
         }
@@ -215,7 +218,7 @@ final class ClientQueries {
 
         private void leave() {
             taken.leave(1, bytes);
-            query = null; // frees the payload, since the read may wait long for its slot
+            query = null; // frees the payload, since the ended read may stay queued for a long time
         }
 
         private void end(Status status, Bytes payload) {

@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves remote clients. It accepts commands while this node leads, and otherwise responds that it is not the leader.
- * Queries are passed to {@link ClientQueries}. Pending requests are bounded, both per client and in total. Owned by the
- * event loop; the apply thread sends the results ({@link ClientOutcomes}).
+ * Serves remote clients. The service accepts commands while this node leads, and otherwise responds that this node is
+ * not the leader. Queries are passed to {@link ClientQueries}. Pending requests are bounded, both per client and in
+ * total. Owned by the event loop; the apply thread sends the results ({@link ClientOutcomes}).
  */
 public final class ClientService {
     private static final Logger LOG = LoggerFactory.getLogger(ClientService.class);
@@ -151,7 +151,8 @@ public final class ClientService {
     }
 
     /**
-     * Handles a membership change request. It can be dropped if the budget is exhausted, because the client repeats it.
+     * Handles a membership change request. If the budget is exhausted, the request is dropped. That is safe because the
+     * client repeats the request.
      */
     private void onChange(Client client, ChangeRequest changeRequest, int bytes, boolean leading, int leader) {
         if (!leading || client.caller.equals(Caller.ANYBODY)) {
@@ -176,8 +177,8 @@ public final class ClientService {
     }
 
     /**
-     * Withdraws a change that the authorizer has denied. An earlier request for it may have been permitted, so it may
-     * already be in the log.
+     * Withdraws a change that the authorizer has denied. An earlier request for the same change may have been
+     * permitted, so the change may already be in the log.
      */
     private static ChangeStatus withdraw(MembershipHandler by, ChangeRequest changeRequest, String refusal) {
         ChangeStatus said = by.change(changeRequest.asWithdrawn());
@@ -214,44 +215,49 @@ public final class ClientService {
                 commands,
                 batchBytes,
                 commandValidator,
-                (batchSplitter, leads, known) -> enter(client, id, count, bytes, batchSplitter, leads, known));
+                (pieces, leads, known) -> enter(client, id, count, bytes, pieces, leads, known));
     }
 
     /** Adds the commands that passed validation to the batcher, and rejects the others. */
     private void enter(
-            Client client, long id, int count, int bytes, BatchSplitter batchSplitter, boolean leading, int leader) {
+            Client client, long id, int count, int bytes, BatchSplitter pieces, boolean leading, int leader) {
         boolean taken = leading && diskFull.isEmpty() && clients.get(client.id) == client;
-        int kept = taken ? batchSplitter.bytes() : 0;
-        requestBudget.leave(taken ? count - batchSplitter.count() : count, bytes - kept);
+        int kept = taken ? pieces.bytes() : 0;
+        requestBudget.leave(taken ? count - pieces.count() : count, bytes - kept);
         client.waitingBytes -= bytes - kept;
         if (!taken) {
             refuse(client, id, leading ? 0 : leader);
             return;
         }
-        if (!batchSplitter.refused().isEmpty()) {
-            List<Result> results = new ArrayList<>(batchSplitter.refused().size());
-            for (BatchSplitter.Refused refused : batchSplitter.refused()) {
+        if (!pieces.refused().isEmpty()) {
+            List<Result> results = new ArrayList<>(pieces.refused().size());
+            for (BatchSplitter.Refused refused : pieces.refused()) {
                 results.add(
                         new Result(refused.session(), refused.sequence(), Status.REFUSED, Bytes.utf8(refused.why())));
             }
             send(client, results);
         }
-        for (long session : batchSplitter.sessions()) {
+        for (long session : pieces.sessions()) {
             apply.runBeforeNext(() -> outcomes.watch(session, client.id));
         }
-        Frame frame = new Frame(client, id, batchSplitter.batchSplitter().size());
-        for (BatchSplitter.Piece piece : batchSplitter.batchSplitter()) {
+        Frame frame = new Frame(client, id, pieces.pieces().size());
+        for (BatchSplitter.Piece piece : pieces.pieces()) {
             batcher.add(piece.commands(), piece.count(), frame);
         }
     }
 
-    /** Responds that no command of a frame was accepted, and names the leader if it is known. */
+    /**
+     * Responds that no command of a frame was accepted. The response includes the leader's id if the leader is known.
+     */
     private void refuse(Client client, long frame, int leader) {
         outbox.sendToClient(
                 client.id, new ClientMessage.NotLeader(frame, leader, members.get(), leader == 0 ? diskFull : ""));
     }
 
-    /** Returns why a command must not enter the log, or null if it may. This calls the codec, which may be slow. */
+    /**
+     * Returns why a command must not enter the log, or null if the command is acceptable. This calls the codec, which
+     * may be slow.
+     */
     private @Nullable String problem(CommandReader command) {
         if (command.kind() == Command.Kind.RAISE) {
             return Forwarder.ONLY_A_LEADER;
@@ -266,7 +272,8 @@ public final class ClientService {
     }
 
     /**
-     * Authorizes and validates the commands of a frame. A client that may not propose may not manage sessions either.
+     * Authorizes and validates the commands of a frame. A client without permission to propose is not allowed to manage
+     * sessions either.
      */
     private final class Permitted implements BatchSplitter.CommandValidator {
         private final Caller caller;
@@ -311,6 +318,7 @@ public final class ClientService {
 
     /**
      * Sets whether commands are rejected because the disk is full. Called before the waiting commands are dropped.
+     *
      * @param diskProblem the reason for rejecting commands; empty if they are accepted
      */
     public void onDiskSpaceChanged(String diskProblem) {
@@ -318,8 +326,9 @@ public final class ClientService {
     }
 
     /**
-     * Notifies subscribed clients when the members or their addresses change, because all the members that a client
-     * knows may eventually be replaced. Also reports the instance id once it is known. Called periodically.
+     * Notifies subscribed clients when the members or their addresses change. Clients need these updates because all
+     * the members that a client knows may eventually be replaced. This method also reports the cluster's instance id
+     * once that id is known. Called periodically.
      */
     public void publishMembers() {
         Map<Integer, String> now = members.get();
@@ -337,7 +346,7 @@ public final class ClientService {
         publishedInstanceId = instanceId;
     }
 
-    /** Notifies the clients of the new leader, unless this node is the leader. */
+    /** Informs the clients which node is the new leader, unless this node is the leader. */
     public void leaderChanged(boolean leading, int leader) {
         if (leading || clients.isEmpty()) {
             return;
@@ -387,7 +396,8 @@ public final class ClientService {
         public void dropped(int bytes) {
             client.waitingBytes -= bytes;
             piecesKept--;
-            // otherwise the client is notified of the new leader, and resubmits
+            // If the disk is not full, the commands were dropped because the leader changed. The client is then
+            // notified of the new leader, and resubmits the commands.
             if (piecesKept == 0 && !diskFull.isEmpty()) {
                 refuse(client, id, 0);
             }

@@ -11,10 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates commands from clients and members before they enter the log: this member must be able to decode them, and
- * the client must be authorized. Codecs and authorizers are application code and may be slow or block, so they run on a
- * separate thread while the loop continues. Frames are returned in the order in which they were added. Queued work has
- * already been counted against its {@link RequestBudget} budget.
+ * Validates the commands that clients and members send, before the commands enter the log. This member must be able to
+ * decode each command, and a sending client must be authorized. Codecs and authorizers are application code and may be
+ * slow or block, so they run on a separate thread while the event loop continues. Commands arrive in frames, and the
+ * validated frames are returned to the event loop in the order in which they were added. Queued work has already been
+ * counted against its {@link RequestBudget}.
  */
 public final class CommandCheck implements Job {
 
@@ -23,11 +24,11 @@ public final class CommandCheck implements Job {
         /**
          * Handles the result of the validation, on the event loop.
          *
-         * @param batchSplitter the accepted and the rejected commands
+         * @param pieces the accepted and the rejected commands
          * @param leading whether this node is now the leader
          * @param leader the leader's id, or 0
          */
-        void onChecked(BatchSplitter batchSplitter, boolean leading, int leader);
+        void onChecked(BatchSplitter pieces, boolean leading, int leader);
     }
 
     /** Receives the result of an authorization check. */
@@ -42,7 +43,7 @@ public final class CommandCheck implements Job {
         void onAnswer(@Nullable String refusal, boolean leading, int leader);
     }
 
-    /** A check that is queued for this thread. */
+    /** A check that is queued for the validation thread. */
     private interface QueuedCheck {
         Answer perform();
     }
@@ -94,8 +95,8 @@ public final class CommandCheck implements Job {
             BatchSplitter.CommandValidator commandValidator,
             Receiver receiver) {
         queue.add(() -> {
-            BatchSplitter batchSplitter = BatchSplitter.of(commands, pieceBytesMax, commandValidator);
-            return (leading, leader) -> receiver.onChecked(batchSplitter, leading, leader);
+            BatchSplitter pieces = BatchSplitter.of(commands, pieceBytesMax, commandValidator);
+            return (leading, leader) -> receiver.onChecked(pieces, leading, leader);
         });
     }
 
@@ -112,7 +113,7 @@ public final class CommandCheck implements Job {
         queue.push();
     }
 
-    /** Stops the thread after the current frame. Any thread may call this. */
+    /** Stops the validation thread after it has finished the current frame. Any thread may call this. */
     public void finish() {
         stopping = true;
         queue.finish();

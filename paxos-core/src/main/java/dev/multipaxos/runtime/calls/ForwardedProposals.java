@@ -4,8 +4,9 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The pending calls that this node has forwarded to the leader. They are limited to a few megabytes, because all nodes
- * resend their pending calls to a new leader and must not overload it. Owned by the event loop.
+ * The pending calls that this node has forwarded to the leader. Their total size is limited to a few megabytes. After a
+ * leader change, all nodes resend their pending calls, and the limit keeps those calls from overloading the new leader.
+ * Owned by the event loop.
  */
 public final class ForwardedProposals {
 
@@ -14,7 +15,7 @@ public final class ForwardedProposals {
     private final Set<ProposeCall<?>> calls = new LinkedHashSet<>();
     private long bytes;
 
-    /** Records that a call is being sent. Returns false if it must wait for other calls to complete. */
+    /** Records that a call is being sent. Returns false if the call cannot be sent until other calls have completed. */
     public boolean add(ProposeCall<?> call) {
         if (calls.contains(call)) {
             return true;

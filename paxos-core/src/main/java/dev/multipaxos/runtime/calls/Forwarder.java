@@ -15,13 +15,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Forwards commands from a follower to the leader, batched into frames and for one hop only. The follower learns the
- * outcome by executing the log. Owned by the event loop.
+ * Forwards commands from a follower to the leader. The commands are batched into frames. A node that receives a
+ * forwarded frame never forwards it again. The follower learns the outcome by executing the log. Owned by the event
+ * loop.
  */
 public final class Forwarder {
     private static final Logger LOG = NodeLog.of(Forwarder.class);
 
-    /** The reason for rejecting a command that raises the levels and does not come from the leader. */
+    /**
+     * The reason that is given when a command to raise the cluster's feature levels is rejected because it does not
+     * come from the leader.
+     */
     static final String ONLY_A_LEADER = "only the leader may raise the cluster's feature levels";
 
     private final int node;
@@ -44,7 +48,10 @@ public final class Forwarder {
             CommandCheck check,
             Execution<?, ?> execution) {}
 
-    /** Creates a forwarder. Frame ids start after {@code firstId}, and must not repeat those of an earlier run. */
+    /**
+     * Creates a forwarder. Frame ids start after {@code firstId}, and must differ from the frame ids that this node
+     * used before a restart.
+     */
     public Forwarder(int node, int frameBytes, Parts parts, long firstId) {
         this.node = node;
         this.frameBytes = frameBytes;
@@ -58,7 +65,7 @@ public final class Forwarder {
 
     // ---- to the leader
 
-    /** Adds a command. It is sent by {@link #flush}, or earlier if the frame fills up. */
+    /** Adds a command to the current frame. The frame is sent by {@link #flush}, or earlier if it fills up. */
     public void add(Command command, @Nullable ProposeCall<?> call, int leader, long nowNanos) {
         int size = Commands.encodedBytes(command);
         if (bytes > 0 && bytes + size > frameBytes) {
@@ -113,10 +120,9 @@ public final class Forwarder {
             return;
         }
         long id = forward.id();
-        CommandCheck.Receiver receiver = (batchSplitter, leads, known) -> {
-            requestBudget.leave(
-                    leads ? count - batchSplitter.count() : count, leads ? size - batchSplitter.bytes() : size);
-            enter(from, id, batchSplitter, leads, known);
+        CommandCheck.Receiver receiver = (pieces, leads, known) -> {
+            requestBudget.leave(leads ? count - pieces.count() : count, leads ? size - pieces.bytes() : size);
+            enter(from, id, pieces, leads, known);
         };
         if (execution.hasFastDecode()) {
             receiver.onChecked(BatchSplitter.of(commands, frameBytes, this::problem), true, leader);
@@ -125,7 +131,10 @@ public final class Forwarder {
         }
     }
 
-    /** Returns why a command must not enter the log, or null if it may. This calls the codec, which may be slow. */
+    /**
+     * Returns why a command must not enter the log, or null if the command is acceptable. This calls the codec, which
+     * may be slow.
+     */
     private @Nullable String problem(CommandReader command) {
         return switch (command.kind()) {
             case APPLY -> execution.problem(node, command.payload());
@@ -134,31 +143,29 @@ public final class Forwarder {
         };
     }
 
-    private void enter(int from, long id, BatchSplitter batchSplitter, boolean leading, int leader) {
+    private void enter(int from, long id, BatchSplitter pieces, boolean leading, int leader) {
         if (leading) {
-            for (BatchSplitter.Refused refused : batchSplitter.refused()) {
+            for (BatchSplitter.Refused refused : pieces.refused()) {
                 outbox.send(
                         from,
                         new ControlMessage.CommandRefused(id, refused.session(), refused.sequence(), refused.why()));
             }
         }
         if (!leading
-                // if all are rejected, this also informs senders that do not support CommandRefused
-                || batchSplitter.count() == 0) {
+                // if all commands are rejected, refuse the whole frame too, because some senders do not support
+                // CommandRefused
+                || pieces.count() == 0) {
             outbox.send(from, new ControlMessage.ForwardRefused(id, false, leader));
             return;
         }
         Batcher.Origin origin = new Origin(
-                from,
-                id,
-                batchSplitter.batchSplitter().size() == 1
-                        && batchSplitter.refused().isEmpty());
-        for (BatchSplitter.Piece piece : batchSplitter.batchSplitter()) {
+                from, id, pieces.pieces().size() == 1 && pieces.refused().isEmpty());
+        for (BatchSplitter.Piece piece : pieces.pieces()) {
             batcher.add(piece.commands(), piece.count(), origin);
         }
     }
 
-    /** The member that forwarded a frame. It is notified of a refusal only if the entire frame is refused. */
+    /** The member that forwarded a frame. The member is notified of a refusal only if the entire frame is refused. */
     private final class Origin implements Batcher.Origin {
         private final int from;
         private final long id;

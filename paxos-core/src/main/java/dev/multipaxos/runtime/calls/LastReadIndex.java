@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.calls;
 import java.util.function.LongSupplier;
 
 /**
- * The last confirmed read index and the time at which it was requested, which bound the staleness of this node's state.
- * Owned by the event loop.
+ * Holds the last confirmed read index and the time at which that index was requested. Together, the two values limit
+ * how stale this node's state can be. Owned by the event loop.
  */
 final class LastReadIndex {
 
@@ -26,7 +26,10 @@ final class LastReadIndex {
         }
     }
 
-    /** {@return the read index} A node that has executed it has seen every command acknowledged before the request. */
+    /**
+     * {@return the read index} A node that has executed this slot has seen every command that was acknowledged before
+     * the read index was requested.
+     */
     long slot() {
         return slot;
     }
@@ -35,7 +38,10 @@ final class LastReadIndex {
         return ever && nanoTime.getAsLong() - askedNanos <= ageNanos;
     }
 
-    /** Describes the staleness for the error message of a read with a maximum age; empty for other reads. */
+    /**
+     * Describes how stale this node's state is, for use in the error message of a failed read. The text is empty unless
+     * the read specifies a maximum age.
+     */
     String tooOld(long ageNanos) {
         if (ageNanos == 0) {
             return "";

@@ -14,10 +14,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the local application's pending proposals. It assigns each a sequence number in the node's session, sends it
- * to the leader, resends it if necessary, and fails it at its deadline. {@link ProposalOutcomes} completes executed
- * commands on another thread. A call is added to the {@link ClientSession} before its command is sent, and the thread
- * that removes it must complete it.
+ * Tracks the local application's pending proposals. Each proposal gets a sequence number in the node's session and is
+ * sent to the leader. A proposal is resent if necessary, and fails when its deadline passes. {@link ProposalOutcomes}
+ * runs on another thread and completes the calls whose commands were executed. A call is added to the {@link
+ * ClientSession} before its command is sent. Whichever thread removes the call from the session must complete the call.
  *
  * <p>Owned by the event loop.
  */
@@ -30,12 +30,16 @@ public final class PendingProposals {
 
         /**
          * Sends a command to the leader.
+         *
          * @param call the call that waits for the command; null if there is none
          */
         void send(Command command, @Nullable ProposeCall<?> call);
     }
 
-    /** The interval between two submissions doubles up to this multiple of the first interval. */
+    /**
+     * The interval between two submissions of a command doubles each time, until it reaches this multiple of the first
+     * interval.
+     */
     private static final int RETRY_FACTOR_MAX = 32;
 
     private final LongSupplier nonces;
@@ -43,15 +47,17 @@ public final class PendingProposals {
     private final long keepAliveNanos;
 
     private final ArrayDeque<ProposeCall<?>> unnumbered = new ArrayDeque<>();
-    private final ArrayDeque<ProposeCall<?>> unsent = new ArrayDeque<>(); // numbered, but not in flight
+    // calls that have a sequence number but are not in flight
+    private final ArrayDeque<ProposeCall<?>> unsent = new ArrayDeque<>();
     private final ClientSession<ProposeCall<?>> session;
     private int openings; // the number of OPEN commands sent to the current leader
-    private long earliestDeadline = Long.MAX_VALUE; // a lower bound on all deadlines, relative to begun
+    private long earliestDeadline = Long.MAX_VALUE; // a lower bound on all deadlines, relative to the field "begun"
     private final long begun;
     private boolean lapses; // an idle session is abandoned instead of kept alive
 
     /**
      * Creates an instance without an open session.
+     *
      * @param session this node's session, which is not open yet
      * @param nonces supplies random numbers that identify the result of an {@code OPEN}
      * @param retryNanos how long to wait before resending a command
@@ -75,7 +81,7 @@ public final class PendingProposals {
         lapses = true;
     }
 
-    /** {@return whether a call has not been handed to a leader} */
+    /** {@return whether any call is still waiting to be sent to a leader} */
     public boolean hasUnsent() {
         return !unnumbered.isEmpty() || !unsent.isEmpty();
     }
@@ -106,7 +112,10 @@ public final class PendingProposals {
         earliestDeadline = Math.min(earliestDeadline, call.deadlineNanos() - begun);
     }
 
-    /** Assigns sequence numbers to new calls, and sends the calls that are not in flight. Called once per turn. */
+    /**
+     * Assigns sequence numbers to new calls, and sends the calls that are not in flight. Called once per event loop
+     * iteration.
+     */
     public void submit(Target target, long nowNanos) {
         session.raiseFloor();
         if (lapses && session.floor() == session.next() && session.isSilent(nowNanos, keepAliveNanos)) {
@@ -129,7 +138,8 @@ public final class PendingProposals {
                 continue;
             }
             session.recordSent(nowNanos);
-            // the apply thread may be completing the call right now
+            // The apply thread may be completing the call right now, which could raise the session's floor (the lowest
+            // sequence number whose result is kept) above this call.
             long floor = Math.min(session.floor(), call.sequence());
             target.send(new Command(Command.Kind.APPLY, session.id(), call.sequence(), floor, call.payload()), call);
         }
@@ -185,8 +195,9 @@ public final class PendingProposals {
     }
 
     /**
-     * Resends the commands in flight after this node has skipped slots, which may have contained their results. The
-     * session table returns the results of duplicates.
+     * Resends the commands that are in flight. This is needed after this node has skipped slots, because the commands
+     * may have been executed in those slots without this node seeing the results. If a resent command was already
+     * executed, the session table returns the stored result.
      */
     public void sendAgain() {
         openings = 0;
@@ -199,8 +210,8 @@ public final class PendingProposals {
 
     /**
      * Resends the commands that a remote leader has not handled in time. The timeout doubles each time, because the
-     * command may still be in the leader's queue, which duplicates would lengthen. Called periodically, unless this
-     * node leads.
+     * command may still be in the leader's queue, and duplicates would make that queue longer. Called periodically,
+     * unless this node leads.
      */
     public void retry(long nowNanos) {
         session.forEach(call -> {
@@ -215,8 +226,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Handles a forward that was refused before it entered a slot. If it was a call's only submission, the call counts
-     * as never sent.
+     * Handles a forwarded frame that was refused before its commands entered a slot. If a call's command was submitted
+     * only in that frame, the call counts as never sent.
      */
     public void forwardRefused(long id, long againNanos) {
         session.forEach(call -> {
@@ -228,8 +239,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Fails a call whose command the leader can never accept. The failure is definite unless the command was also sent
-     * to an earlier leader.
+     * Fails a call whose command the leader can never accept. The failure guarantees that the command was not executed,
+     * unless the command was also sent to an earlier leader.
      */
     public void commandRefused(ControlMessage.CommandRefused refused) {
         ProposeCall<?> call = session.find(refused.sequence());
@@ -237,7 +248,7 @@ public final class PendingProposals {
             return;
         }
         call.copyRefused();
-        // otherwise the command has been resent and is in flight
+        // If the refusal is for an earlier frame, the command has since been resent and is still in flight.
         if (call.forward() == refused.forward() && session.take(call)) {
             call.fail(
                     call.submissions() == 0
@@ -254,6 +265,7 @@ public final class PendingProposals {
 
     /**
      * Fails the calls whose deadline has passed. This is cheap while no deadline has passed.
+     *
      * @return whether any call may have expired
      */
     public boolean sweep(long nowNanos) {
@@ -268,7 +280,7 @@ public final class PendingProposals {
                 session.take(call);
             }
         });
-        unsent.removeIf(Call::isOver); // there may be no leader for a long time
+        unsent.removeIf(Call::isOver); // without a leader, ended calls would otherwise stay queued for a long time
         return true;
     }
 

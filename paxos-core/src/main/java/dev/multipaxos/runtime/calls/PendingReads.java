@@ -19,9 +19,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Obtains a read index for pending reads. All reads of a turn share one request, which goes to the local replica if
- * this node leads, and otherwise to the leader or to a quorum of members. Refused reads are retried with the leader
- * until their deadline. Owned by the event loop.
+ * Obtains a read index for pending reads. The reads that arrive in one iteration (turn) of the event loop share one
+ * request. If this node is the leader, the request goes to the local replica. Otherwise it goes to the leader or to a
+ * quorum of members. Refused reads are retried with the leader until their deadline. Owned by the event loop.
  */
 public final class PendingReads {
 
@@ -32,7 +32,7 @@ public final class PendingReads {
         MEMBERS
     }
 
-    /** The reads that share one request and token. */
+    /** The reads that share one read index request. A number, the token, identifies the request. */
     private record ReadIndexRound(
             List<ReadTask> reads, List<ReadIndexRequester> requesters, ReadIndexSource source, long askedNanos) {}
 
@@ -63,7 +63,7 @@ public final class PendingReads {
      * @param lease provides the lease state and the time
      * @param retryNanos how long to wait for a response
      * @param pauseNanos how long to wait after a refusal
-     * @param firstToken the start of the request numbers, which must not repeat those of an earlier run
+     * @param firstToken the number at which request numbering starts; numbers from an earlier run must not be reused
      */
     public PendingReads(
             Outbox outbox, Applier apply, LeaseClock lease, long retryNanos, long pauseNanos, long firstToken) {
@@ -92,8 +92,8 @@ public final class PendingReads {
     }
 
     /**
-     * Serves a bounded-staleness read locally if the last confirmation is recent enough. The confirmation is refreshed
-     * before it becomes too old.
+     * Serves a bounded-staleness read locally if the last read index was obtained recently enough. A new read index is
+     * requested before the last one becomes too old.
      */
     private void answerByAge(ReadTask read) {
         long ageNanos = read.terms().ageNanos();
@@ -113,7 +113,7 @@ public final class PendingReads {
     /**
      * Requests a read index for the waiting reads, if a source is available. Called once per turn.
      *
-     * @param mayAskMembers whether all members support quorum reads, and this node may vote
+     * @param mayAskMembers true if all members support quorum reads and this node may vote
      * @param nowNanos the time of the turn
      */
     public void ask(Driver driver, BooleanSupplier mayAskMembers, long nowNanos) {
@@ -155,7 +155,10 @@ public final class PendingReads {
         }
     }
 
-    /** Starts a quorum read. A leader uses its own confirmation round instead, which contacts just as many members. */
+    /**
+     * Starts a quorum read. A leader performs an ordinary linearizable read instead, because confirming its leadership
+     * contacts just as many members.
+     */
     private void askMembers(Driver driver, BooleanSupplier mayAskMembers, long nowNanos) {
         if (driver.replica().isLeader() || !mayAskMembers.getAsBoolean()) {
             waiting.addAll(leaderless);
@@ -168,9 +171,10 @@ public final class PendingReads {
     }
 
     /**
-     * Serves reads under the lease. While the lease is held, the chosen prefix includes every command that was
-     * acknowledged before the clock was read, and these reads arrived before that. Without a lease they are handled
-     * like linearizable reads.
+     * Serves reads under the lease. If the clock shows that the lease is held, the slots that this node knows to be
+     * chosen include every command acknowledged before that clock reading. The reads arrived before the clock reading,
+     * so they miss no command that was acknowledged before they arrived. Without a lease, the reads are handled like
+     * linearizable reads.
      */
     private void answerByLease(Replica replica) {
         lease.heldUntil(replica.leaseUntil());
@@ -205,7 +209,10 @@ public final class PendingReads {
         readIndexRound.reads().forEach(read -> ready(read, slot, PendingReads::always));
     }
 
-    /** Requeues reads for the leader, because the replica is not the leader or the quorum read has failed. */
+    /**
+     * Requeues refused reads, so that they are retried with the leader. Reads are refused if the local replica is not
+     * the leader or if a quorum read has failed.
+     */
     public void readRefused(long token, long nowNanos) {
         ReadIndexRound readIndexRound = inFlight.remove(token);
         if (readIndexRound != null) {

@@ -6,7 +6,10 @@ import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
 import org.jspecify.annotations.Nullable;
 
-/** Calls the application's authorizer for a client. It may be slow, so it must never run on the event loop. */
+/**
+ * Asks the application's authorizer whether a client may perform an action. The authorizer may be slow, so it must
+ * never run on the event loop.
+ */
 final class Permission {
 
     /** The maximum length of an error text, which is sent to the client. */

@@ -41,8 +41,9 @@ public final class ProposalOutcomes {
     /**
      * Creates the handler.
      *
-     * @param session this node's session; owned by the event loop, except for the calls that are completed here
-     * @param mailbox receives the session events for the loop
+     * @param session this node's session; the event loop owns it, but this class completes its calls on the apply
+     *     thread
+     * @param mailbox delivers the session events to the event loop
      */
     public ProposalOutcomes(ClientSession<ProposeCall<?>> session, Mailbox<? extends CallEvents> mailbox) {
         this.session = session;
@@ -58,8 +59,9 @@ public final class ProposalOutcomes {
     }
 
     /**
-     * Marks the pending calls when a snapshot replaces some slots. Such a call may have been executed in one of those
-     * slots without its result being retained. A later call cannot, because the snapshot is older than its command.
+     * Marks the calls that are pending when this node skips slots by installing a snapshot. The command of such a call
+     * may have been executed in a skipped slot, and its result may not have been retained. Later calls are not
+     * affected, because the snapshot is older than their commands.
      */
     void skipped() {
         session.forEachUnordered(ProposeCall::slotsSkipped);

@@ -11,8 +11,9 @@ import dev.multipaxos.wire.client.ClientMessage.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proposed command and its progress toward the log. Except for its completion, the event loop owns the call and
- * reports each event to it; this class derives the resulting state.
+ * A proposed command and its progress toward the log. The event loop owns the call, although the apply thread may
+ * complete it. The loop reports each step of the command's progress, and this class derives the call's state from those
+ * reports.
  *
  * @param <R> the result type
  */
@@ -24,7 +25,10 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         HERE,
         /** The command is in this node's batcher, and not yet in a slot. */
         IN_BATCHER,
-        /** The command was submitted to a leader, local or remote, or is treated as such and resent after a timeout. */
+        /**
+         * The command was submitted to a local or remote leader. A command that could not be forwarded is also in this
+         * stage, and is resent after a timeout.
+         */
         AWAY
     }
 
@@ -34,9 +38,14 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     private long session;
     private long sequence; // 0 until a number is assigned
     private Stage stage = Stage.HERE;
-    /** The number of submissions that were not refused before entering a slot. At 0 the command cannot be executed. */
+    /**
+     * How often the command was submitted to a leader, not counting submissions that were refused before they entered a
+     * slot. While the count is 0, the command cannot be executed.
+     */
     private int submissions;
-    /** The id of the {@code Forward} that carries the command; 0 if it is not in flight or was not forwarded. */
+    /**
+     * The id of the {@code Forward} that carries the command; 0 if the command is not in flight or was not forwarded.
+     */
     private long forward;
 
     private long sentNanos; // when the command was last sent
@@ -51,7 +60,9 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         this(requestBudget, payload, answers, deadlineNanos, null);
     }
 
-    /** Creates a call whose bookmark is advanced to the command before the result is delivered. */
+    /**
+     * Creates a call with a bookmark. The bookmark is advanced to the command's slot before the result is delivered.
+     */
     public ProposeCall(
             RequestBudget requestBudget,
             Bytes payload,
@@ -75,7 +86,10 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
 
     // ---- progress of the command, reported by the event loop
 
-    /** Assigns the sequence number under which the command is executed only once, however often it is sent. */
+    /**
+     * Assigns the command's sequence number. This number ensures that the command is executed only once, however often
+     * it is sent.
+     */
     void numbered(long inSession, long number) {
         session = inSession;
         sequence = number;
@@ -102,9 +116,9 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /**
-     * Records that forwarding failed. The command is resent like one that was lost in transit.
+     * Records that forwarding failed. The command is resent as if it had been lost in transit.
      *
-     * @param sinceNanos the time at which it counts as sent; an earlier time causes an earlier retry
+     * @param sinceNanos the time at which the command counts as sent; an earlier time causes an earlier retry
      */
     public void notForwarded(long sinceNanos) {
         stage = Stage.AWAY;
@@ -120,7 +134,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /**
-     * Records that the forward was refused before entering a slot. The command is resent from {@code againNanos} on.
+     * Records that the forwarded command was refused before it entered a slot. The command is resent no earlier than
+     * {@code againNanos}.
      */
     void forwardRefused(long againNanos) {
         markForResend();
@@ -129,7 +144,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         notBeforeNanos = againNanos;
     }
 
-    /** Records that one leader will never propose the forwarded command. Another leader still may. */
+    /** Records that one leader will never propose the forwarded command. Another leader may still propose it. */
     void copyRefused() {
         submissions--;
     }
@@ -185,7 +200,10 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         return skipped;
     }
 
-    /** Records the slot in which the command was executed or its result was repeated. Runs on the apply thread. */
+    /**
+     * Records the slot in which the command was executed, or in which a duplicate of the command returned the earlier
+     * result. Runs on the apply thread.
+     */
     void seen(long slot) {
         if (bookmark != null) {
             bookmark.raise(slot);
@@ -216,8 +234,9 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /**
-     * Fails the call because its session has expired. This node executes every slot in order, so it knows that no slot
-     * so far held the command, and later copies will find no session. If it has skipped slots, the outcome is unknown.
+     * Fails the call because its session has expired. Normally the command is known not to have been executed: this
+     * node has executed every slot in order without seeing the command, and any later copy will be rejected because the
+     * session no longer exists. If this node has skipped slots by installing a snapshot, the outcome is unknown.
      */
     void expireSession() {
         if (skipped) {

@@ -7,10 +7,13 @@ import dev.multipaxos.runtime.loop.RequestBudget;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The application's request to inspect the last slots of the log. The loop completes it immediately. */
+/** The application's request to inspect the last slots of the log. The event loop completes the request immediately. */
 public final class SlotsCall extends Call<List<LogSlot>> {
 
-    /** The maximum number of slots that are returned, which keeps the turn of the loop short. */
+    /**
+     * The maximum number of slots that are returned. The limit keeps the request from occupying the event loop for
+     * long.
+     */
     public static final int SLOTS_MAX = 128;
 
     private final int count;
@@ -18,7 +21,7 @@ public final class SlotsCall extends Call<List<LogSlot>> {
     /**
      * Creates a call that has already been counted against its budget.
      *
-     * @param requestBudget that budget
+     * @param requestBudget the budget against which the call was counted
      * @param count the maximum number of slots
      */
     public SlotsCall(RequestBudget requestBudget, int count, long deadlineNanos) {

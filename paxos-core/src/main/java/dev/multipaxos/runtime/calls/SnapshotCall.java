@@ -19,7 +19,10 @@ public final class SnapshotCall extends Call<Long> {
         this.finishesKeyRotation = finishesKeyRotation;
     }
 
-    /** {@return whether the log under old keys is to be deleted even if no snapshot has been restored yet} */
+    /**
+     * {@return whether to delete the part of the log that is encrypted with old keys, even if no snapshot has been
+     * restored yet}
+     */
     public boolean finishesKeyRotation() {
         return finishesKeyRotation;
     }

@@ -18,16 +18,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The text encoding of a status that is sent to an operator. Each line holds a name, a space and a value. A reader
- * ignores unknown names and treats a missing value as 0 or empty, so that members and operators of different versions
- * are compatible.
+ * The text encoding of a status that is sent to an operator. Each line holds a name, a space and a value. The parser
+ * ignores unknown names and treats a missing value as 0 or empty, so that a member and an operator's tool may run
+ * different library versions.
  */
 public final class StatusText {
 
     private StatusText() {}
 
     /**
-     * {@return the status as text} The failure cause is omitted, because a stopped node does not respond to requests.
+     * {@return the status as text} The failure cause is omitted: only a stopped node has a failure cause, and a stopped
+     * node does not respond to requests.
      */
     public static String write(NodeStatus status) {
         List<String> fields = new ArrayList<>();
@@ -114,6 +115,7 @@ public final class StatusText {
 
     /**
      * Parses the output of {@link #write}.
+     *
      * @throws IllegalArgumentException if the text is not a valid status
      */
     public static NodeStatus read(String text) {

@@ -11,7 +11,7 @@ public final class TransferLeadershipCall extends Call<Integer> {
     /**
      * Creates a call that has already been counted against its budget.
      *
-     * @param requestBudget that budget
+     * @param requestBudget the budget against which the call was counted
      * @param to the target, or 0 for the most up-to-date member
      */
     public TransferLeadershipCall(RequestBudget requestBudget, int to, long deadlineNanos) {
@@ -28,7 +28,7 @@ public final class TransferLeadershipCall extends Call<Integer> {
         loop.onHandOver(this);
     }
 
-    /** Fails the call: the previous leader continues, or there is no leader. */
+    /** Fails the call. Either the previous leader is still the leader, or there is no leader. */
     public void refuse(String why) {
         fail(new PaxosException.Unavailable("leadership was not transferred: " + why));
     }

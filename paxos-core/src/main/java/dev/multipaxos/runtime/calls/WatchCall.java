@@ -14,7 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A watch on the local state machine. An exception from its query or listener ends only the watch.
+ * A watch on the local state machine. An exception from the watch's query or listener closes the watch, but does not
+ * stop the node.
+ *
  * @param <T> the type of the watched value
  */
 public final class WatchCall<T> implements Watch, Watches.WatchedQuery, LoopEvent<CallEvents> {
@@ -67,7 +69,7 @@ public final class WatchCall<T> implements Watch, Watches.WatchedQuery, LoopEven
     public void close() {
         if (!closed) {
             closed = true;
-            mailbox.add(this); // a closed watch is removed when it is delivered again
+            mailbox.add(this); // when the event loop receives a closed watch, the watch is removed
         }
     }
 }

@@ -6,9 +6,9 @@
  * <p>Callers must follow two rules:
  *
  * <ul>
- * <li>A call acquires its {@code RequestBudget} budget before it is added, and releases it when its result is
- *     delivered.
- * <li>Code that removes a call from a table must complete it, exactly once.
+ * <li>A call must be counted against the {@code RequestBudget} before it is added. Its share of the budget is released
+ *     when its result is delivered.
+ * <li>Code that removes a call from a table of pending calls must complete that call exactly once.
  * </ul>
  */
 @NullMarked

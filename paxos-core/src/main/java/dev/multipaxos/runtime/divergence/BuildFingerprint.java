@@ -26,12 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A fingerprint of the code that a member runs. Members that run different code may encode equal results differently
- * without either being wrong, and such a release need not change the application version. The fingerprint therefore
- * covers the classes themselves and the Java version. It does not cover configuration.
+ * A fingerprint of the code that a member runs. Members that run different code may encode equal results differently,
+ * even though both are correct. The application version does not reveal this, because a release that changes the
+ * encoding need not change the version. The fingerprint therefore covers the classes themselves and the Java version.
+ * It does not cover configuration.
  *
  * @param id a hash of the classes, the Java version and the application version
- * @param isKnown whether the classes were found; if not, equal ids prove nothing
+ * @param isKnown whether the classes were found; if they were not, equal ids do not prove that two members run the same
+ *     code
  */
 public record BuildFingerprint(long id, boolean isKnown) {
     private static final Logger LOG = LoggerFactory.getLogger(BuildFingerprint.class);
@@ -39,7 +41,7 @@ public record BuildFingerprint(long id, boolean isKnown) {
     /** A directory with this many files is assumed to hold more than classes, and is not scanned. */
     private static final int FILES_MAX = 20_000;
 
-    // The last record of a ZIP file (APPNOTE.TXT, 4.3.16), which a comment may follow.
+    // The end record of a ZIP file (APPNOTE.TXT, 4.3.16). Only the archive's comment may come after this record.
     private static final int END_SIGNATURE = 0x06054b50;
     private static final int END_BYTES = 22;
     private static final int END_BYTES_MAX = END_BYTES + 0xffff;
@@ -81,8 +83,8 @@ public record BuildFingerprint(long id, boolean isKnown) {
     }
 
     /**
-     * Returns the class path, the other locations of the class loaders (as in an application server), and the location
-     * of the state machine's class.
+     * Returns the class path, any other locations that the class loaders search (for example in an application server),
+     * and the location of the state machine's class.
      */
     private static Set<Path> paths(Class<?> machine) throws IOException, URISyntaxException {
         Set<Path> paths = new LinkedHashSet<>();
@@ -100,7 +102,8 @@ public record BuildFingerprint(long id, boolean isKnown) {
                 }
             }
         }
-        // A nested jar has a URL such as jar:file:/app.jar!/lib/inner.jar. The outer jar's checksums cover it.
+        // A nested jar has a URL such as jar:file:/app.jar!/lib/inner.jar. The outer jar's checksums cover the nested
+        // jar.
         String origin =
                 machine.getProtectionDomain().getCodeSource().getLocation().toString();
         Path home = Path.of(URI.create("file:" + origin.split("!", 2)[0].replaceFirst("^([a-z]+:)+", "")));
@@ -114,7 +117,10 @@ public record BuildFingerprint(long id, boolean isKnown) {
         }
     }
 
-    /** Hashes a jar's central directory, which lists the entries with their checksums. The end record locates it. */
+    /**
+     * Hashes a jar's central directory, which lists the entries with their checksums. The jar's end record gives the
+     * position of the central directory.
+     */
     private static long ofJar(Path jar) throws IOException {
         try (FileChannel file = FileChannel.open(jar)) {
             ByteBuffer end = read(file, Math.max(0, file.size() - END_BYTES_MAX), END_BYTES_MAX);

@@ -18,17 +18,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Detects replica divergence by comparing the members' digests ({@code
- * docs/decisions/0043-copies-that-differ.md}). Only a member that differs from a majority stops. Each member
- * makes that decision for itself, and only reports the divergence of others. Owned by the event loop.
+ * Detects replica divergence by comparing the members' digests ({@code docs/decisions/0043-copies-that-differ.md}). A
+ * member stops only if its digest differs from the digest of a majority. Each member decides for itself whether to
+ * stop. When it sees that another member has diverged, it only reports the divergence. Owned by the event loop.
  */
 public final class DivergenceDetector {
     private static final Logger LOG = NodeLog.of(DivergenceDetector.class);
 
-    /** The number of intervals that are kept for members that lag or have not reported. */
+    /**
+     * The number of intervals (ranges of slots) whose digests are kept while waiting for members that lag or have not
+     * reported.
+     */
     private static final int KEPT = 8;
 
-    /** The minimum interval between reports of the same divergence: one hour. */
+    /** The minimum time between reports of the same divergence: one hour. */
     private static final long AGAIN_NANOS = 3_600_000_000_000L;
 
     private static final String CAUSES =
@@ -43,7 +46,7 @@ public final class DivergenceDetector {
         /** Sends a digest to all peers that support digests. */
         void broadcast(CopyDigest digest);
 
-        /** Stops the node, and prevents its storage from being used again. */
+        /** Stops the node, and prevents its data directory from being used again. */
         void stop(StorageRefused why);
 
         /** Reports a divergence that does not stop this node. */
@@ -103,8 +106,10 @@ public final class DivergenceDetector {
     private final long timeoutNanos;
     private final Context context;
     private final TreeMap<Long, Round> rounds = new TreeMap<>(); // by the last slot of the interval
-    private final Set<Part> agreed = EnumSet.noneOf(Part.class); // the parts that have matched a majority in this run
-    private final Map<String, Long> reportedNanos = new HashMap<>(); // when each grouping of members was last logged
+    // the kinds of digest that have matched a majority in this run
+    private final Set<Part> agreed = EnumSet.noneOf(Part.class);
+    // when each disagreement was last logged, by the way it splits the members
+    private final Map<String, Long> reportedNanos = new HashMap<>();
     private boolean stopping;
 
     /**
@@ -131,8 +136,8 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Resets earlier agreement after a snapshot is restored. Like a restart, a restore may change the order in which
-     * equal state is encoded.
+     * Called after a snapshot is restored, to forget that this node has agreed with the majority. Like a restart, a
+     * restore may change the order in which the same state is encoded.
      */
     public void restored() {
         agreed.clear();
@@ -143,7 +148,7 @@ public final class DivergenceDetector {
         recordDigest(from, digest, round(digest.upTo()), nowNanos);
     }
 
-    /** Evaluates the intervals whose wait has timed out. */
+    /** Evaluates the intervals for which the wait for missing digests has timed out. */
     public void sweep(long nowNanos) {
         for (Round round : rounds.values()) {
             if (!round.judged && round.own != null && nowNanos - round.ownNanos >= timeoutNanos) {
@@ -199,7 +204,10 @@ public final class DivergenceDetector {
             report(difference, "No majority agrees, so no member stops", nowNanos);
         } else if (program.isKnown() && agreed.contains(part)) {
             stop(difference);
-        } else { // another run may encode equal state differently, for example by object identity or host name
+            // another run may encode equal state differently, for example if the encoding depends on object identity or
+            // the
+            // host name
+        } else {
             report(
                     difference,
                     "Node " + self + " continues although the majority disagrees with it, because "
@@ -210,7 +218,7 @@ public final class DivergenceDetector {
         }
     }
 
-    /** {@return the members that run the same program, grouped by digest} */
+    /** {@return the members that run the same code as this node, grouped by digest} */
     private List<DigestGroup> digestGroups(Round round, Part part) {
         Map<Long, DigestGroup> digestGroups = new LinkedHashMap<>();
         round.digests.forEach((node, digest) -> {
@@ -225,7 +233,10 @@ public final class DivergenceDetector {
         return List.copyOf(digestGroups.values());
     }
 
-    /** {@return the group that holds a majority of all members with state, counting those that have not reported} */
+    /**
+     * {@return the group that contains a majority of the members that have a state machine; members that have not
+     * reported count toward the total}
+     */
     private @Nullable DigestGroup majority(List<DigestGroup> digestGroups) {
         Set<Integer> holders = context.holders();
         for (DigestGroup digestGroup : digestGroups) {

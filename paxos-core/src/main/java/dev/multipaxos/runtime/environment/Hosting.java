@@ -7,12 +7,12 @@ import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.node.HostedNode;
 
 /**
- * The resources that a node shares with its host when it is one of many groups in a process. Such a node gets ticks
- * only when it is {@linkplain HostedNode#visit visited}.
+ * The resources that a node shares with its host when it is one of many groups in a process. Such a node gets timer
+ * ticks only during the host's periodic {@linkplain HostedNode#visit visit} to it.
  *
  * @param requestBudget the node's budget for pending calls
- * @param callbacks run the stages that the application chains to its calls
- * @param meters the meters of all groups of the node's type
+ * @param callbacks runs the stages that the application chains to the futures of its calls
+ * @param meters the meters that are shared by all groups of the same type as this node's group
  * @param program the fingerprint of the code that the process runs
  * @param context the state of the host
  */
@@ -23,7 +23,8 @@ public record Hosting(
     public interface Context {
 
         /**
-         * {@return whether the combined backlog of all groups forbids this one to accept more values} Loop thread only.
+         * {@return whether the combined backlog of all groups is too large for this group to accept more values} Loop
+         * thread only.
          *
          * @param ownApplyBytes the backlog of this group's state machine
          */
@@ -35,7 +36,10 @@ public record Hosting(
         /** {@return the milliseconds for which the host has been running} Any thread may call this. */
         long runningMillis();
 
-        /** {@return unreported meters for journal syncs} Most groups find their records already synced. */
+        /**
+         * {@return the meters that record the groups' journal syncs} These meters are not reported. When a group syncs,
+         * its records have usually been synced already.
+         */
         Meters forces();
     }
 }

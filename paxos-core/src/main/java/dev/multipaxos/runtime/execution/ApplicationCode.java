@@ -4,12 +4,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines from a thread's stack whether it is running application code. Only such code is allowed to delay the
- * shutdown of a node, and only briefly.
+ * Inspects a thread's stack to determine whether the thread is running application code. Only application code is
+ * allowed to delay the shutdown of a node, and only briefly.
  */
 public final class ApplicationCode {
 
-    /** The packages whose frames may lie above the application's when a thread sleeps or computes. */
+    /**
+     * The JDK packages. When application code sleeps or computes, stack frames from these packages may lie above the
+     * application's own frames.
+     */
     private static final List<String> JDK = List.of("java.", "javax.", "jdk.", "sun.", "com.sun.");
 
     private static final List<String> LIBRARY = List.of(
@@ -23,12 +26,15 @@ public final class ApplicationCode {
 
     private ApplicationCode() {}
 
-    /** {@return the application frame that a thread is in; null if it is running library code or has ended} */
+    /**
+     * {@return the stack frame of the application code that a thread is running; null if the thread is running library
+     * code or has ended}
+     */
     public static @Nullable StackTraceElement where(Thread thread) {
         for (StackTraceElement frame : thread.getStackTrace()) {
             String type = frame.getClassName();
             if (type.equals(CallFuture.class.getName()) || JDK.stream().anyMatch(type::startsWith)) {
-                continue; // attributed to the calling frame
+                continue; // this frame counts as part of the code that called it
             }
             return LIBRARY.stream().anyMatch(type::startsWith) ? null : frame;
         }

@@ -23,9 +23,11 @@ import org.slf4j.Logger;
 
 /**
  * Runs the state machine: executes chosen slots in order, and runs each read as soon as its slot is executed. The event
- * loop queues tasks and passes them on once per turn. Progress is reported back as a single slot number.
+ * loop queues tasks, and passes them to the apply thread once per loop iteration (turn). The apply thread reports its
+ * progress by publishing the number of the last executed slot.
  *
- * <p>The loop bounds the queue: it stops accepting values from the network while {@link #backlogBytes} is too large.
+ * <p>The event loop limits the size of the queue: the loop stops accepting values from the network while {@link
+ * #backlogBytes} is too large.
  */
 public final class Applier implements Job {
     private static final Logger LOG = NodeLog.of(Applier.class);
@@ -103,7 +105,10 @@ public final class Applier implements Job {
         }
     }
 
-    /** A request to restore a snapshot that came from a member, or a local snapshot that has become readable again. */
+    /**
+     * A request to restore a snapshot. The snapshot either came from another member, or is a local snapshot that has
+     * become readable again.
+     */
     private record Install(SnapshotStore.Id id) implements Task {
         @Override
         public void run(Applier apply) {
@@ -164,7 +169,7 @@ public final class Applier implements Job {
 
     private static final int SLOT_OVERHEAD_BYTES = 64;
 
-    /** The minimum number of waiting reads at which abandoned reads are purged. */
+    /** Abandoned reads are purged only when at least this many reads are waiting. */
     private static final int WAITING_MIN = 1_024;
 
     private final SlotExecution execution;
@@ -187,10 +192,11 @@ public final class Applier implements Job {
     private long installed; // the last slot of the snapshot most recently restored in this run
     private final PriorityQueue<Read> waiting = new PriorityQueue<>(Comparator.comparingLong(Read::slot));
     private int waitingMax = WAITING_MIN;
-    private StateMachine.@Nullable Context at; // the cached context for reads at its slot
+    private StateMachine.@Nullable Context at; // the cached context for reads; valid until another slot is executed
 
     /**
      * Creates the applier.
+     *
      * @param snapshots restores snapshots
      * @param executed the last slot that is already executed
      * @param completionSink receives the results of the commands
@@ -221,7 +227,8 @@ public final class Applier implements Job {
     }
 
     /**
-     * Runs a read once a slot is executed. If its result must not be returned, the loop receives {@link NotAnswered}.
+     * Runs a read once the given slot is executed. If the read's result must not be returned (for example because the
+     * lease has ended), the loop receives {@link NotAnswered}.
      */
     public void read(long slot, ReadTask read, BooleanSupplier mayAnswer) {
         tasks.add(new Read(slot, read, mayAnswer));
@@ -244,20 +251,24 @@ public final class Applier implements Job {
     }
 
     /**
-     * Runs a task before any task that is queued later. Only {@link #flushLazyTasks} wakes the thread for this task
-     * alone.
+     * Queues a task that runs before any task that is queued later. The apply thread is not woken just for this task,
+     * unless {@link #flushLazyTasks} is called.
      */
     public void runBeforeNext(Runnable work) {
         tasks.addLazily(new Other(work));
     }
 
-    /** Makes the next handoff include the tasks from {@link #runBeforeNext}. Called periodically. */
+    /**
+     * Ensures that the next handoff to the apply thread includes the tasks from {@link #runBeforeNext}. Called
+     * periodically.
+     */
     public void flushLazyTasks() {
         tasks.markUrgent();
     }
 
     /**
      * Requests a capture of the state for a snapshot.
+     *
      * @param writer receives the state, unless {@link ExecutionEvents#onUnchanged} or {@link
      *     ExecutionEvents#onNotCaptured} is reported instead
      * @param above the state is captured only if a slot after this one has been executed
@@ -277,7 +288,8 @@ public final class Applier implements Job {
     }
 
     /**
-     * {@return the slot after which a member's snapshot must end to be useful to this node} Any thread may call this.
+     * {@return the last slot that this node already covers} Another member's snapshot is useful to this node only if
+     * the snapshot ends after this slot. Any thread may call this.
      */
     public long covered() {
         return isWitness() ? keptUpTo : executedUpTo;
@@ -308,7 +320,10 @@ public final class Applier implements Job {
         tasks.add(new Install(id));
     }
 
-    /** Sets whether progress wakes the loop. If not, the loop sees the progress in its next turn. */
+    /**
+     * Sets whether the apply thread wakes the event loop after executing slots. If it does not, the loop sees the
+     * progress in its next turn.
+     */
     public void wakeLoop(boolean isWanted) {
         if (wakes != isWanted) {
             wakes = isWanted;
@@ -339,8 +354,9 @@ public final class Applier implements Job {
     }
 
     /**
-     * {@return the last executed slot, or the slot being executed if a caller already has a result from it} A caller
-     * that has a result must never see an earlier slot. Any thread may call this.
+     * {@return the last executed slot} If a caller has already received a result from the slot that is still being
+     * executed, that slot is returned instead, because the caller must never see a slot earlier than that of its
+     * result. Any thread may call this.
      */
     public long shownUpTo() {
         return Math.max(executed, completionSink.answeredUpTo());
@@ -390,7 +406,8 @@ public final class Applier implements Job {
     private void runTaken(int most) {
         for (int left = Math.min(most, taken.size()); left > 0 && !stopping; left--) {
             taken.remove().run(this);
-            Thread.interrupted(); // a query or callback may have left the interrupt flag set, which would close a file
+            // a query or callback may have left the interrupt flag set; the next file I/O would then close the file
+            Thread.interrupted();
         }
         completionSink.flush();
         publish();
@@ -404,7 +421,7 @@ public final class Applier implements Job {
     private void onExecute(long slot, Value value) {
         backlogBytes.addAndGet(-(value.bytes() + SLOT_OVERHEAD_BYTES));
         if (slot <= installed) {
-            return; // the snapshot covers this slot, which was queued before the loop learned of the snapshot
+            return; // a restored snapshot covers this slot; the loop queued the slot before it learned of the snapshot
         }
         if (slot != executed + 1) {
             throw new IllegalStateException("slot " + slot + " is out of order: the last executed slot is " + executed);
@@ -494,8 +511,8 @@ public final class Applier implements Job {
     }
 
     /**
-     * Queues a read until its slot is executed. That may take long or never happen, so abandoned reads are purged to
-     * keep them from piling up.
+     * Queues a read until its slot is executed. The slot may be executed much later or never, so abandoned reads are
+     * purged to keep them from piling up.
      */
     private void await(Read read) {
         if (waiting.size() >= waitingMax) {

@@ -4,8 +4,8 @@ import dev.multipaxos.StateMachine;
 import java.time.Instant;
 
 /**
- * A position in the log. All commands of a slot share one instance, because an allocation per command would cost more
- * than the session bookkeeping.
+ * A position in the log. All commands of a slot share one instance, because allocating an instance for each command
+ * would cost more than the command's session bookkeeping.
  */
 final class ApplyContext implements StateMachine.Context {
 

@@ -7,8 +7,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The future that a call returns to the application, and the type of the stages chained to it. Waiting for it on the
- * thread that must complete it would deadlock, so such a wait fails immediately with an explanation.
+ * The future that a call returns to the application. Stages that are chained to the future also have this type. Waiting
+ * for the future on the thread that must complete it would deadlock, so such a wait fails immediately with an
+ * explanation.
  *
  * @param <T> the result type
  */
@@ -19,7 +20,7 @@ public final class CallFuture<T> extends CompletableFuture<T> {
     /**
      * Creates an incomplete future.
      *
-     * @param endsHere returns whether the calling thread is the one that will complete it
+     * @param endsHere returns whether the calling thread is the thread that will complete the future
      */
     public CallFuture(BooleanSupplier endsHere) {
         this.endsHere = endsHere;

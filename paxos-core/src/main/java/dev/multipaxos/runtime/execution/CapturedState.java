@@ -13,10 +13,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The complete replicated state as of one slot. It is written to a snapshot while later slots are executed.
+ *
  * @param slot the last executed slot
  * @param sessions the session table
  * @param levels the feature levels that all members support
- * @param members the membership according to the log; null if it is still the initial one
+ * @param members the membership according to the log; null if the membership has never changed
  * @param instanceId the instance id of the cluster
  * @param application the state that the state machine captured
  */
@@ -28,11 +29,15 @@ public record CapturedState(
         long instanceId,
         Snapshot application) {
 
-    /** The first slot that the initial members decide. Later memberships are stored in the header. */
+    /**
+     * The first slot that the initial members decide. If the membership has changed, it is stored in the snapshot's
+     * header.
+     */
     static final long FOUNDING_SLOT = 1;
 
     /**
-     * Streams the snapshot, without holding more in memory than the captured state.
+     * Writes the snapshot as a stream, so that only the captured state itself is held in memory.
+     *
      * @param out the destination, which must be buffered
      * @param founding the bootstrap configuration
      * @param nowMillis the wall-clock time

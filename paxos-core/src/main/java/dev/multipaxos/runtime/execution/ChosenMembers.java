@@ -12,12 +12,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The membership as of the last executed slot. It is part of the replicated state, and is stored wherever the sessions
- * are. Written by the apply thread; any thread may read it.
+ * The membership as of the last executed slot. The membership is part of the replicated state. Like the sessions, it is
+ * stored in snapshots and in a durable state machine's own store. Written by the apply thread; any thread may read it.
  */
 public final class ChosenMembers {
 
-    /** The key of the entry in a state machine's own store; there is none until the members were changed. */
+    /**
+     * The key of the membership entry in a state machine's own store. The entry does not exist until the first
+     * membership change.
+     */
     private static final Bytes KEY = Bytes.utf8("m");
 
     private Register founded;
@@ -52,13 +55,15 @@ public final class ChosenMembers {
         return now;
     }
 
-    /** {@return the membership to write to a snapshot; null if it is still the initial one} */
+    /** {@return the membership to write to a snapshot; null if the membership has never changed} */
     @Nullable
     Register changed() {
         return now.version() == 0 ? null : now;
     }
 
-    /** Applies an executed value. Returns whether it is a membership value, even if it had no effect. */
+    /**
+     * Applies an executed value. Returns true if the value concerns the membership, even if the value had no effect.
+     */
     boolean read(long slot, Value value) {
         boolean concerned = value instanceof Value.Reconfigure || value instanceof Value.Settled;
         if (concerned) {
@@ -89,7 +94,7 @@ public final class ChosenMembers {
         return others;
     }
 
-    /** Adds the membership to the entries to be stored, unless the store already holds it. */
+    /** Adds the membership to the entries to be stored, unless the store already holds the current membership. */
     List<DurableStateMachine.Entry> with(List<DurableStateMachine.Entry> changed) {
         Register register = now;
         if (stored.equals(register)) {

@@ -13,7 +13,10 @@ import java.util.List;
  */
 public final class ClusterFeatureLevels {
 
-    /** The key of the entry in a state machine's own store, which also holds the store's binding. */
+    /**
+     * The key of the entry that holds the levels in a state machine's own store. The same entry also records the data
+     * directory and the cluster that the store belongs to.
+     */
     static final Bytes KEY = Bytes.utf8("v");
 
     private final int node;
@@ -41,8 +44,8 @@ public final class ClusterFeatureLevels {
      * Raises the levels to those in the log, a snapshot, the state machine's own store or the bootstrap configuration.
      *
      * @param where the source of the levels, for the error message
-     * @param levels the levels that all members support from there on
-     * @throws IllegalStateException if this node does not support them, and so must not execute later slots
+     * @param levels the levels that all members support from that point in the log on
+     * @throws IllegalStateException if this node does not support the levels, and so must not execute later slots
      */
     public void raise(String where, FeatureLevels levels) {
         check(where, levels);
@@ -69,14 +72,14 @@ public final class ClusterFeatureLevels {
     }
 
     /**
-     * {@return the levels that this node lacks, described as by {@link #lack(Levels, Levels)}} Any thread may call
-     * this.
+     * {@return a description of the levels that this node lacks, as in {@link #lack(FeatureLevels, FeatureLevels)}} Any
+     * thread may call this.
      */
     public String lack(FeatureLevels needed) {
         return lack(own, needed);
     }
 
-    /** Raises the levels to those in a command, like {@link #raise(String, Levels)}. */
+    /** Raises the levels to the values that a command specifies, like {@link #raise(String, FeatureLevels)}. */
     void raise(long slot, Bytes payload) {
         try {
             raise("Slot " + slot + " of the log", FeatureLevels.decode(payload));
@@ -87,7 +90,8 @@ public final class ClusterFeatureLevels {
 
     /**
      * Describes the levels that a node lacks, and the remedy.
-     * @param own the levels that the node supports, which do not cover the required ones
+     *
+     * @param own the levels that the node supports; at least one of them is lower than required
      * @param needed the required levels
      * @return the end of a sentence whose subject is the node
      */
@@ -136,7 +140,7 @@ public final class ClusterFeatureLevels {
         return stored.equals(agreed);
     }
 
-    /** Adds the levels to the entries to be stored, unless the store already holds them. */
+    /** Adds the levels to the entries to be stored, unless the store already holds the current levels. */
     List<DurableStateMachine.Entry> with(List<DurableStateMachine.Entry> changed) {
         if (areStored()) {
             return changed;

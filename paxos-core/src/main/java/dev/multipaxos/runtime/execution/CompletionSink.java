@@ -6,7 +6,10 @@ public interface CompletionSink extends ResultSink {
     /** Sets the slot to which the following results belong. */
     void executes(long slot);
 
-    /** Reports that a snapshot has replaced some slots. The results of their commands are not delivered. */
+    /**
+     * Reports that some slots were skipped because a snapshot was restored. The results of the commands in those slots
+     * are not delivered.
+     */
     void skipped();
 
     /** Sends the batched results, because no more are expected for now. */

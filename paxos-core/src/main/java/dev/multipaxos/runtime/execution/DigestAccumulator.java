@@ -33,8 +33,8 @@ public final class DigestAccumulator {
     }
 
     /**
-     * The application's digest may use at most 1 / {@code DIGEST_SHARE} of the apply thread's time, so that a lagging
-     * member still makes progress.
+     * The application's digest may use at most 1 / {@code DIGEST_SHARE} of the apply thread's time, so that computing
+     * digests does not keep a lagging member from making progress.
      */
     private static final int DIGEST_SHARE = 10;
 
@@ -54,7 +54,7 @@ public final class DigestAccumulator {
     private long[] sequences = new long[1];
     private int marksMax = CopyDigest.MARKS_MAX;
     private int marked;
-    private long between = 1; // the number of commands per mark, a power of two
+    private long between = 1; // the number of commands per mark (a sample of the running hash); a power of two
 
     private long digestedNanos; // when the state was digested last
     private long digestNanos; // the duration of the last state digest
@@ -80,7 +80,7 @@ public final class DigestAccumulator {
         return stampMillis > logTimeMillis && stampMillis / millis != logTimeMillis / millis;
     }
 
-    /** Ends the current interval at the given position. The next slot begins a new one. */
+    /** Ends the current interval at the given position. The next slot begins a new interval. */
     void end(StateMachine.Context last) {
         OptionalLong state = last.slot() == 0 ? OptionalLong.empty() : digest(last);
         boolean saysAnswers = isWhole && commands > 0;
@@ -144,9 +144,10 @@ public final class DigestAccumulator {
     }
 
     /**
-     * Lowers the number of marks, which locate the first differing result. Call it before the first command.
+     * Lowers the maximum number of marks. A mark is a sample of the running hash, and is used to locate the first
+     * result that differs between members. Call this method before the first command.
      *
-     * @param most a power of two, at least 2; the same on every member
+     * @param most the maximum, which must be a power of two, at least 2, and equal on all members
      */
     public void keepMarks(int most) {
         marksMax = most;
@@ -187,7 +188,7 @@ public final class DigestAccumulator {
                 .toList();
     }
 
-    /** An exception from the application skips one comparison, and does not stop the node. */
+    /** If the application's digest method throws, one comparison is skipped and the node keeps running. */
     private OptionalLong digest(StateMachine.Context at) {
         long begun = time.nanoTime();
         if (begun - digestedNanos < (DIGEST_SHARE - 1) * digestNanos) {

@@ -24,10 +24,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes chosen values by updating log time, the sessions and the state machine, in this order ({@code
- * docs/internals/protocol.md} §10). Used first by the journal replay and then by the apply thread, never concurrently.
+ * docs/internals/protocol.md} §10). An instance is used first by the journal replay and then by the apply thread, never
+ * by both at once.
  *
- * <p>The interrupt flag is cleared after each call into the application, because otherwise the thread's next read or
- * write would close its file.
+ * <p>The interrupt flag is cleared after each call into the application, because Java closes a file channel when an
+ * interrupted thread reads or writes it.
+ *
  * @param <C> the command type
  * @param <R> the result type
  */
@@ -53,7 +55,7 @@ public final class Execution<C, R> implements SlotExecution {
     private volatile long timerMillis = LogEvents.NEVER;
     private volatile long oldestSessionUseMillis = Long.MAX_VALUE;
 
-    /** Creates an instance for a node without an application version, whose members never change. */
+    /** Creates an instance for a node that has no application version and whose cluster never changes its members. */
     public Execution(StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> answers, Sessions sessions) {
         this(
                 stateMachine,
@@ -87,6 +89,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     /**
      * Opens the state machine's own store, if it has one. Must be called first.
+     *
      * @return the last slot in the store; 0 if the store is new or there is none; or {@link DurableStateMachine#LOST}
      *     or {@link DurableStateMachine#EXISTING_DATA}
      * @throws IOException if the store cannot be read, or its contents are inconsistent
@@ -147,7 +150,10 @@ public final class Execution<C, R> implements SlotExecution {
         }
     }
 
-    /** {@return the entries of the sessions, and those of the other parts that the store does not hold yet} */
+    /**
+     * {@return the given session entries, plus any entries for the levels, the identity and the membership that the
+     * store does not hold yet}
+     */
     private List<DurableStateMachine.Entry> entries(long slot, List<DurableStateMachine.Entry> ofSessions) {
         boolean levelsChanged = !levels.areStored();
         return members.with(identity.with(slot, levels.now(), levels.with(ofSessions), levelsChanged));
@@ -272,8 +278,8 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * Returns the topic, or null if the state machine throws. That only causes extra queries, so the node does not
-     * stop.
+     * Returns the topic, which determines the watched queries that must run again. Returns null if the state machine
+     * throws. A null topic only causes extra queries to run, so the exception does not stop the node.
      */
     private @Nullable String topic(C commandOrQuery) {
         try {
@@ -285,6 +291,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     /**
      * Returns the topic of a client's query. Apply thread only.
+     *
      * @param query a query that has already run
      * @return the topic; null if any change may affect the query
      */
@@ -318,8 +325,9 @@ public final class Execution<C, R> implements SlotExecution {
 
     /**
      * Captures the replicated state between two slots. Exceptions from the state machine are propagated.
+     *
      * @param slot the last executed slot
-     * @return a state that later slots do not modify
+     * @return the captured state, which does not change when later slots are executed
      */
     public CapturedState capture(long slot) {
         return new CapturedState(
@@ -333,6 +341,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     /**
      * Replaces the state with a snapshot, which may come from another member.
+     *
      * @param header the snapshot's header
      * @param in the snapshot, positioned before the sessions
      * @throws WireException if the sessions are invalid; nothing was changed
@@ -372,7 +381,8 @@ public final class Execution<C, R> implements SlotExecution {
     /**
      * Checks that a command can be decoded before it enters the log, because a chosen command that cannot be decoded
      * would stop every member. A client can send arbitrary bytes, and another member may run a newer version of the
-     * application. Like the codec, this may be called by any thread.
+     * application. Any thread may call this method, just as any thread may call the codec.
+     *
      * @param node this node's id, for the error message
      * @param payload the encoded command
      * @return why the command cannot be decoded; null if it can
@@ -380,7 +390,8 @@ public final class Execution<C, R> implements SlotExecution {
     @Nullable
     public String problem(int node, Bytes payload) {
         String why;
-        boolean interrupted = InterruptFlag.clear(); // this may be an application thread, whose flag must be preserved
+        // this may be an application thread, whose interrupt flag must be preserved
+        boolean interrupted = InterruptFlag.clear();
         try {
             if (commandCodec.decode(payload) != null || !Objects.equals(payload, commandCodec.encodeNull())) {
                 return null;
@@ -396,8 +407,8 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * {@return whether {@link #problem} is fast for every command, and so may be called on the event loop} This is
-     * known only for {@link Codec#bytes}.
+     * {@return whether {@link #problem} is fast for every command, and so may be called on the event loop} Only {@link
+     * Codec#bytes} is known to be fast.
      */
     public boolean hasFastDecode() {
         return hasFastDecode;
@@ -405,8 +416,9 @@ public final class Execution<C, R> implements SlotExecution {
 
     /**
      * Creates the context that reads see. Apply thread only.
+     *
      * @param slot the last executed slot
-     * @return that slot, with the log time after it
+     * @return a context with that slot and the log time after its execution
      */
     ApplyContext at(long slot) {
         return new ApplyContext(
@@ -434,8 +446,9 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * {@return the log time at which the state machine or the session table needs a batch; {@link LogEvents#NEVER} if
-     * neither does} Any thread may call this.
+     * {@return the next log time that the state machine or the session table is waiting for; {@link LogEvents#NEVER} if
+     * neither is waiting} A batch is needed at that time, because only batches advance log time. Any thread may call
+     * this.
      */
     public long timerMillis() {
         return timerMillis;
@@ -476,7 +489,10 @@ public final class Execution<C, R> implements SlotExecution {
         return members;
     }
 
-    /** {@return the accounted size of the results that the session table retains} Any thread may call this. */
+    /**
+     * {@return the size in bytes that the session table counts for the results that it retains} Any thread may call
+     * this.
+     */
     public long answerBytes() {
         return answerBytes;
     }

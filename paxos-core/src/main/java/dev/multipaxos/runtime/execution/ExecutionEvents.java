@@ -24,10 +24,13 @@ public interface ExecutionEvents {
     /** Reports that the state machine failed to capture its state. */
     void onNotCaptured(long slot, RuntimeException why);
 
-    /** Reports that the state machine was restored from a snapshot, this node's or another member's. */
+    /** Reports that the state machine was restored from a snapshot that either this node or another member took. */
     void onInstalled(SnapshotRestorer.Restored snapshot);
 
-    /** Reports that a witness has stored a member's snapshot, which replaces the log up to its slot. */
+    /**
+     * Reports that a witness has stored another member's snapshot. The snapshot replaces the part of the log that it
+     * covers.
+     */
     void onKept(SnapshotRestorer.Restored snapshot);
 
     /** Reports that a snapshot was not restored, because it is obsolete or unreadable. Nothing was changed. */

@@ -12,10 +12,10 @@ import java.util.OptionalLong;
  *
  * @param from the first slot
  * @param upTo the last slot
- * @param commands the number of hashed results; 0 if this node has not executed all of the commands
+ * @param commands the number of hashed results; 0 if this node has not executed all commands of the interval
  * @param answers the hash of these results
- * @param marks the low 2 bytes of the running hash, sampled at a fixed distance in commands
- * @param marked the sampled commands, in the same order
+ * @param marks samples of the running hash (its low 2 bytes), taken after every n-th command for a fixed n
+ * @param marked the commands at which the samples were taken, in the same order as the samples
  * @param state the digest of the state after the interval, if the application provides one
  */
 public record IntervalDigest(
@@ -45,9 +45,10 @@ public record IntervalDigest(
     }
 
     /**
-     * Finds the first command whose result differs on another member, as precisely as the marks allow.
+     * Finds the first command whose result differs on another member, as precisely as the samples in {@code marks}
+     * allow.
      *
-     * @param theirs the other member's differing digest of this interval
+     * @param theirs the other member's digest of this interval, which differs from this node's digest
      * @return a human-readable description of the command or the range of commands
      */
     public String firstDifference(ControlMessage.CopyDigest theirs) {

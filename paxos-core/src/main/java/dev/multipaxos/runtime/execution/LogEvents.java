@@ -9,9 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies the state machine of log events that are not commands: a timer is due, or a session has ended. Members of
- * earlier versions do not deliver these events, so delivery starts at the slot where the log records that all members
- * support them ({@code docs/internals/protocol.md} §10).
+ * Notifies the state machine of log events that are not commands: a timer is due, or a session has ended. Members that
+ * run earlier library versions do not deliver these events. Delivery therefore starts only at the slot in which the log
+ * records that all members support the events ({@code docs/internals/protocol.md} §10).
  *
  * <p>Owned by the thread that executes the log.
  */
@@ -35,8 +35,8 @@ public final class LogEvents {
     }
 
     /**
-     * Returns whether a state machine, or the one that it wraps, implements an event method. A cluster that uses no
-     * events does not enable them in its log.
+     * Returns whether a state machine, or the state machine that it wraps, implements an event method. A cluster that
+     * uses no events does not enable them in its log.
      */
     public static boolean uses(StateMachine<?, ?> machine) {
         return implement(innermost(machine), "nextTimer") || handlesSessionEnd(machine);
@@ -75,8 +75,8 @@ public final class LogEvents {
     }
 
     /**
-     * {@return the session id that the state machine sees for a command} It is 0 as long as the state machine would not
-     * be notified of the session's end.
+     * {@return the session id that the state machine sees for a command} If the state machine uses events, the id is 0
+     * until the log enables them, because until then the state machine would not be notified of the session's end.
      */
     long visibleSession(long session) {
         return !used || haveBegun() ? session : 0;
@@ -100,7 +100,7 @@ public final class LogEvents {
 
     /**
      * Fires the timer if it is due at the new log time. The timer fires at most once per slot, so a state machine that
-     * does not advance it cannot block execution.
+     * fails to advance its timer cannot block execution.
      */
     void fire(ApplyContext at) {
         if (nextMillis() > at.logTime().toEpochMilli()) {

@@ -15,6 +15,7 @@ public interface ReadTask {
 
     /**
      * Fails the read because its deadline has passed. Called by the event loop.
+     *
      * @param why a human-readable reason for the delay
      */
     void expire(String why);
@@ -28,9 +29,9 @@ public interface ReadTask {
     /**
      * Runs the read on the apply thread.
      *
-     * @param at the last executed position
-     * @param mayAnswer checked after the query, before its result is returned
-     * @return false if the result must not be returned, and the read must be retried
+     * @param at the last executed slot and its log time
+     * @param mayAnswer returns whether the result may be returned; checked after the query has run
+     * @return false if the result must not be returned, in which case the read must be retried
      */
     boolean run(StateMachine.Context at, BooleanSupplier mayAnswer);
 }

@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.execution;
 import java.util.Objects;
 
 /**
- * Explains a missing class in application code at run time. Java loads a class at its first use from the jar that
- * exists then, and a build or deployment may have replaced that jar.
+ * Explains why an application class may be missing at run time. Java loads a class from its jar only when the class is
+ * first used. By then, a build or deployment may have replaced the jar.
  */
 public final class ReplacedJar {
 
@@ -25,7 +25,10 @@ public final class ReplacedJar {
         return lacking instanceof LinkageError ? REMEDY : "";
     }
 
-    /** {@return the text for a failure: the remedy and the failure if a class is missing, otherwise its own message} */
+    /**
+     * {@return the text that describes a failure} If a class is missing, the text is the remedy followed by the
+     * exception. Otherwise it is the exception's message.
+     */
     public static String reason(Throwable thrown) {
         String remedy = remedy(thrown);
         return remedy.isEmpty() ? Objects.requireNonNullElse(thrown.getMessage(), thrown.toString()) : remedy + thrown;

@@ -11,28 +11,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Encodes the state machine's results. If the codec fails, the command still counts as executed, and only its caller is
- * notified. A marker then replaces the result, also in the session table, so that a retried command gets the same
- * outcome under any leader. The marker is a byte string like any other result, so older members store it without
- * recognizing it.
+ * Encodes the state machine's results. If the codec fails, the command still counts as executed. The command's caller
+ * is notified, and the node keeps running. A special marker takes the place of the result and is stored in the session
+ * table, so that a retried command gets the same outcome under any leader. The marker is a byte string like any other
+ * result, so members that run an earlier version store it without recognizing it.
  *
  * <p>Owned by the thread that executes the log.
+ *
  * @param <R> the result type
  */
 final class ResponseEncoder<R> {
     private static final Logger LOG = LoggerFactory.getLogger(ResponseEncoder.class);
 
     // The marker was chosen at random. It is part of the replicated state, and must never change. Its first bytes are
-    // neither valid text nor a valid field.
+    // neither valid text nor a valid encoding of a message field.
     private static final long MARK_BEGIN = 0xffff_c1a8_0e5d_937bL;
     private static final long MARK_END = 0x2f86_d41c_a977_63e0L;
     private static final Bytes NULL = mark((byte) 1);
     private static final Bytes OTHER = mark((byte) 2);
 
     /**
-     * The stack size for retrying an encoding that overflowed the stack. The possible depth depends on the stack size
-     * and on JIT compilation, so one member may fail where another succeeds. A result that overflows even this stack,
-     * such as a cyclic one, fails on every member.
+     * The stack size for retrying an encoding that overflowed the stack. The maximum recursion depth depends on the
+     * stack size and on JIT compilation, so one member may fail where another succeeds. If a result overflows even this
+     * stack, for example because it contains a cycle, encoding fails on every member.
      */
     private static final long LARGE_STACK_BYTES = 64L << 20;
 
@@ -53,6 +54,7 @@ final class ResponseEncoder<R> {
 
     /**
      * Encodes the result of a command.
+     *
      * @param answer the value that {@code apply} returned
      * @return the encoded result, or a marker that {@link #problem} recognizes
      */
@@ -61,7 +63,8 @@ final class ResponseEncoder<R> {
             return encodeAnywhere(answer);
         } catch (Throwable thrown) {
             if (isProcessFailure(thrown)) {
-                throw (Error) thrown; // another member, or this one after a restart, can encode the result
+                // the result is not at fault: another member, or this member after a restart, can encode it
+                throw (Error) thrown;
             }
             if (!complained) {
                 complained = true;

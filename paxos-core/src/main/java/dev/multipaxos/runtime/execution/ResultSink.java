@@ -14,7 +14,7 @@ public interface ResultSink {
     /**
      * Handles the result of a command.
      *
-     * @param command a reader positioned at the command; it advances when this method returns
+     * @param command a reader positioned at the command; the reader moves to the next command after this method returns
      * @param answer the state machine's result, or the 8-byte id of a session that was opened
      */
     void ended(CommandReader command, Status status, Bytes answer);

@@ -12,7 +12,8 @@ public interface SlotExecution {
      * @param slot the slot, which directly follows the previous one
      * @param value its chosen value
      * @param resultSink receives the result of each command
-     * @throws IllegalStateException if the value cannot be read or the state machine throws; it names slot and command
+     * @throws IllegalStateException if the value cannot be read or the state machine throws; the message identifies the
+     *     slot and the command
      */
     void execute(long slot, Value value, ResultSink resultSink);
 }

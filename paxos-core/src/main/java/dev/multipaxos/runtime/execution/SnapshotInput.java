@@ -15,8 +15,8 @@ public final class SnapshotInput extends InputStream {
     private static final int PIECE_BYTES = 256 << 10;
 
     /**
-     * The maximum number of reads at the end of the stream. A caller that exceeds it is assumed to ignore the end, and
-     * would loop endlessly.
+     * The maximum number of reads at the end of the stream. A caller that exceeds this limit is assumed to be ignoring
+     * the end of the stream, and would otherwise loop forever.
      */
     private static final int ENDS_MAX = 10_000;
 
@@ -29,6 +29,7 @@ public final class SnapshotInput extends InputStream {
 
     /**
      * Creates the stream.
+     *
      * @param reader the snapshot, which the caller must close
      */
     public SnapshotInput(SnapshotStore.Reader reader) {
@@ -60,7 +61,8 @@ public final class SnapshotInput extends InputStream {
         if (at < piece.length()) {
             return true;
         }
-        boolean interrupted = InterruptFlag.clear(); // restore may have set the flag, which would close the file
+        // restore may have set the interrupt flag; reading would then close the file
+        boolean interrupted = InterruptFlag.clear();
         try {
             piece = reader.read(next, PIECE_BYTES);
         } catch (StorageException e) {

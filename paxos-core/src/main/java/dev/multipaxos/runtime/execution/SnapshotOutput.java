@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream to which a snapshot is written. It records failures of the store, because the exception passes through the
- * state machine, which may swallow or wrap it.
+ * The stream to which a snapshot is written. The stream remembers any exception from the snapshot store, because the
+ * exception passes through the state machine, which may swallow or wrap it.
  */
 public final class SnapshotOutput extends OutputStream {
 
@@ -26,6 +26,7 @@ public final class SnapshotOutput extends OutputStream {
 
     /**
      * Creates the stream.
+     *
      * @param writer receives the bytes
      * @param abandoned returns whether the snapshot was abandoned
      */
@@ -63,7 +64,8 @@ public final class SnapshotOutput extends OutputStream {
         check();
         int length = filled;
         filled = 0;
-        boolean interrupted = InterruptFlag.clear(); // writeTo may have set the flag, which would close the file
+        // writeTo may have set the interrupt flag; writing would then close the file
+        boolean interrupted = InterruptFlag.clear();
         try {
             writer.write(buffer, 0, length);
         } catch (StorageException e) {
@@ -97,7 +99,10 @@ public final class SnapshotOutput extends OutputStream {
         }
     }
 
-    /** Rethrows an unchecked exception from the store, which indicates a bug in the store and not a failed snapshot. */
+    /**
+     * Rethrows the unchecked exception that the snapshot store threw, if any. Such an exception indicates a bug in the
+     * store rather than a failed snapshot.
+     */
     public void throwBug() {
         if (bug != null) {
             throw bug;

@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Restores the replicated state from a stored snapshot. The snapshot is read twice: first to verify it, and then by the
- * state machine, which therefore never sees corrupt data. Used by the thread that executes the log.
+ * Restores the replicated state from a stored snapshot. The snapshot is read twice. The first pass checks it for
+ * corruption, and the second pass feeds it to the state machine, which therefore never sees corrupt data. Used by the
+ * thread that executes the log.
  *
  * @param store the store that holds the snapshot
  * @param founding the bootstrap configuration, which the snapshot must match
@@ -34,13 +35,15 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
     public record Restored(SnapshotPart.Header header, long unreadBytes) {}
 
     /**
-     * Verifies and restores a snapshot, and then promotes it, because the log may lack the slots that it covers.
+     * Checks and restores a snapshot, and then promotes it. Promotion turns an unverified snapshot, which may still be
+     * discarded, into a regular snapshot. This is necessary because the log may lack the slots that the snapshot
+     * covers.
      *
      * @throws StorageException if the snapshot is missing, corrupt or invalid; nothing was changed
      * @throws IllegalStateException if this node does not support the snapshot's levels, in which case nothing was
-     *     changed; or if the state machine failed to restore it, which leaves the state undefined
-     * @throws UncheckedIOException if the disk failed while or after the state machine read the snapshot; the state is
-     *     undefined
+     *     changed; or if the state machine failed to restore the snapshot, which leaves the state undefined
+     * @throws UncheckedIOException if the disk failed while the state machine was reading the snapshot, or afterwards;
+     *     the state is undefined
      */
     public Restored restore(SnapshotStore.Id id) throws StorageException {
         Restored restored = tryOut(id, () -> true);
@@ -81,10 +84,10 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
     }
 
     /**
-     * Verifies and restores a snapshot without promoting it. If the state machine fails, a dispensable snapshot is
-     * discarded.
+     * Verifies and restores a snapshot without promoting it. If the state machine fails to restore the snapshot, and
+     * {@code dispensable} returns true, the snapshot is discarded.
      *
-     * @param dispensable returns whether the next start can do without the unpromoted snapshot; called after the state
+     * @param dispensable returns whether the node can restart without this snapshot; called after the state
      *     machine has failed
      * @throws StorageException for the same reasons as {@link #restore}
      */
@@ -131,7 +134,8 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
                     LOG.error("{}", refusal.getMessage());
                     throw error;
                 }
-                throw refusal; // also for an OutOfMemoryError, which a misread length can cause
+                // this includes an OutOfMemoryError, which can occur if the state machine misreads a length
+                throw refusal;
             }
             String message = "the state machine has read only a part of the snapshot of slot " + header.slot()
                     + ", because the disk failed: " + failure.getMessage() + ". Start the node again";
@@ -139,7 +143,10 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
         }
     }
 
-    /** A failure here must not mask that the state machine is partly restored. The snapshot may remain unverified. */
+    /**
+     * Discards the snapshot. A failure to discard it is only logged, so that the caller still learns that the state
+     * machine is partly restored. After such a failure, the snapshot may remain stored as an unverified snapshot.
+     */
     private boolean dismiss(SnapshotStore.Id id) {
         try {
             return store.dismiss(id, true);
@@ -172,9 +179,10 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
     }
 
     /**
-     * Verifies the newest promoted snapshot from end to end. Only then may another snapshot be deleted in its favor.
+     * Verifies the newest promoted snapshot from end to end. Another snapshot may be deleted in favor of the newest
+     * snapshot only after this check.
      *
-     * @return its slot; 0 if there is none, or if it cannot be read completely
+     * @return the snapshot's slot; 0 if there is no promoted snapshot, or if the snapshot cannot be read completely
      */
     public static long soundUpTo(SnapshotStore store, int group) {
         try {

@@ -11,8 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the cluster that the applied state belongs to, and records it in the store of a durable state machine. Owned
- * by the thread that applies the log; any thread may read {@link #instanceId}.
+ * Tracks the cluster that the applied state belongs to, and records that cluster in the store of a durable state
+ * machine. This record, called the binding, also identifies the node's data directory. Owned by the thread that applies
+ * the log; any thread may read {@link #instanceId}.
  */
 public final class StateIdentity {
 
@@ -31,7 +32,10 @@ public final class StateIdentity {
         return stored;
     }
 
-    /** Sets the storage and the cluster that the store is bound to with the next slot. */
+    /**
+     * Sets the storage id and the cluster id for the binding, which is written to the store together with the next
+     * slot.
+     */
     public void bindTo(long storage, long cluster) {
         storageId = storage;
         clusterId = cluster;
@@ -43,7 +47,10 @@ public final class StateIdentity {
         }
     }
 
-    /** Records that a snapshot has replaced the state. A snapshot of an earlier version does not erase a known id. */
+    /**
+     * Records that a snapshot has replaced the state. An instance id that is already known is kept, even if the
+     * snapshot comes from an earlier library version that did not record the id.
+     */
     void snapshotRestored(long itsInstanceId) {
         if (!InstanceId.isKnown(instanceId)) {
             instanceId = itsInstanceId;
@@ -63,7 +70,8 @@ public final class StateIdentity {
         if (binding == null) {
             instanceId = entries.isEmpty() ? InstanceId.PENDING : InstanceId.UNKNOWN;
         } else if (binding.instanceId() == InstanceId.PENDING && binding.slot() != slot) {
-            // an earlier version has applied more slots, which may have opened the first session
+            // an earlier version has applied more slots; they may have opened the first session, which determines the
+            // id
             instanceId = InstanceId.UNKNOWN;
         } else {
             instanceId = binding.instanceId();
@@ -71,8 +79,8 @@ public final class StateIdentity {
     }
 
     /**
-     * Adds the binding to the entries of a slot, unless the stored binding is current and the slot does not overwrite
-     * it.
+     * Adds the binding to the entries that are stored for a slot. The binding is omitted if the stored binding is up to
+     * date and the feature levels, which share its entry, have not changed.
      */
     List<Entry> with(long slot, FeatureLevels levels, List<Entry> changed, boolean levelsChanged) {
         StoreBinding binding = stored;

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
 /**
- * Marks the state machine of a witness. Such a node takes no snapshots, stores those of other members, and never leads.
+ * Marks the state machine of a witness. A witness never becomes the leader. It takes no snapshots itself, but stores
+ * the snapshots of other members.
  */
 public interface Stateless {}

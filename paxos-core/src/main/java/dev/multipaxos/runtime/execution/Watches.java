@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Queries that run again after a change that may affect their results. Owned by the thread that executes the log.
- * Without watches, the only cost per command is a check that there are none.
+ * If no query is registered, the only cost per command is one check for an empty set.
  */
 public final class Watches {
 
@@ -21,13 +21,14 @@ public final class Watches {
     public interface WatchedQuery {
         /**
          * Runs the query after a change, to check whether its result has changed.
-         * @param at the last executed position
+         *
+         * @param at the last executed slot and its log time
          * @return whether the query should stay registered
          */
         boolean reevaluate(StateMachine.Context at);
     }
 
-    /** The queries by topic. The null key holds those that any change may affect. */
+    /** The queries by topic. The queries that any change may affect are stored under the null key. */
     private final Map<@Nullable String, Set<WatchedQuery>> byTopic = new HashMap<>();
 
     private final Set<@Nullable String> changed = new HashSet<>(); // the topics that have changed
@@ -40,6 +41,7 @@ public final class Watches {
 
     /**
      * Registers a query to run again after changes.
+     *
      * @param topic the query's topic; null if any change may affect it
      * @param query the query, which has just run
      */
@@ -64,7 +66,10 @@ public final class Watches {
         }
     }
 
-    /** Runs the queries whose results may have changed, once for all commands since the last call. */
+    /**
+     * Runs the queries whose results may have changed since the last call. Each query runs once, however many commands
+     * were executed.
+     */
     void reevaluate(StateMachine.Context at) {
         if (!allChanged && changed.isEmpty()) {
             return;

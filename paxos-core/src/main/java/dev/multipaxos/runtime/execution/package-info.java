@@ -1,10 +1,10 @@
 /**
- * The replicated state: executes chosen slots, serves reads, and captures and restores snapshots. Start reading at
- * {@link dev.multipaxos.runtime.execution.Execution}, then {@link dev.multipaxos.runtime.execution.Applier}, the thread
- * that runs it.
+ * Maintains the replicated state: executes chosen slots, serves reads, and captures and restores snapshots. Start
+ * reading at {@link dev.multipaxos.runtime.execution.Execution}, then {@link dev.multipaxos.runtime.execution.Applier},
+ * which runs the execution on the apply thread.
  *
- * <p>Callers must pass each slot exactly once, in order. Once the node runs, only the apply thread may access the state
- * machine.
+ * <p>Callers must pass each slot exactly once, in order. Once the node has started, only the apply thread may access
+ * the state machine.
  */
 @NullMarked
 package dev.multipaxos.runtime.execution;

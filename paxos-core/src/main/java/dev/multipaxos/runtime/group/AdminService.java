@@ -24,27 +24,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves operators' requests from outside the process. Only a leadership transfer and a read barrier need a leader. No
- * request delays commands, because snapshots and the log are read by the jobs that serve lagging members. Owned by the
- * event loop.
+ * Serves operators' requests from outside the process. Only two requests need a leader: a leadership transfer, and a
+ * read barrier (which waits until this node has executed all acknowledged commands). No request delays commands,
+ * because the event loop does not read snapshots or the log itself. It leaves that to the background jobs that also
+ * serve lagging members. Owned by the event loop.
  */
 final class AdminService implements AdminHandler {
 
     /** The timeout of a leadership transfer. It is shorter than the operator's request timeout. */
     private static final long TRANSFER_TIMEOUT_NANOS = 5_000_000_000L;
 
-    /** A read barrier that has not been passed after this time fails, and the operator retries. */
+    /** The timeout of a read barrier. After this time the request fails, and the operator retries it. */
     private static final long READ_INDEX_NANOS = 5_000_000_000L;
 
     private static final int CALLS_MAX = 16;
     /**
-     * The maximum number of slots in one part of the log. It is needed because the byte limit does not count the
-     * headers of the values.
+     * The maximum number of slots in one response to a request for the log. This limit is needed because the byte limit
+     * does not count the headers of the values.
      */
     private static final int SLOTS_MAX = 8_192;
     /**
-     * The values in one part of the log may use at most the frame limit divided by this number, and so may their
-     * headers.
+     * In one response to a request for the log, the values may use at most the maximum frame size divided by this
+     * number. The same limit applies separately to the headers of the values.
      */
     private static final int SHARE = 4;
 
@@ -128,7 +129,10 @@ final class AdminService implements AdminHandler {
         leadership.leadershipTransfers().add(call);
     }
 
-    /** Responds with the executed slot once it includes every command that was acknowledged before the request. */
+    /**
+     * Waits until this node has executed every command that was acknowledged before the request, and then responds with
+     * the last executed slot.
+     */
     private void readIndex(long connection, Operate asked) {
         if (!barriers.enter(1, 0)) {
             postpone(connection, asked);
@@ -157,7 +161,8 @@ final class AdminService implements AdminHandler {
     }
 
     /**
-     * Responds with a snapshot that covers the requested slot. If there is none, starts one and reports it as pending.
+     * Responds with a snapshot that covers the requested slot. If there is no such snapshot, starts taking one and
+     * responds that the snapshot is pending.
      */
     private void ensureSnapshot(long connection, Operate asked) {
         CompletableFuture<Long> last = snapshot;

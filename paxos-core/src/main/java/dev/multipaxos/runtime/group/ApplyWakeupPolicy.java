@@ -6,13 +6,17 @@ import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.wire.BootstrapConfig;
 
 /**
- * Decides whether the apply thread wakes the event loop after executing a slot. A wakeup costs about as much as a small
- * slot, so it is enabled only while the loop may be waiting for progress. Otherwise the loop sees the progress in its
- * next turn, at the latest on the next tick. Owned by the event loop.
+ * Decides whether the apply thread wakes the event loop after executing a slot. A wakeup costs about as much as
+ * processing a small slot, so wakeups are enabled only while the loop may be waiting for slots to be executed.
+ * Otherwise the loop sees the progress in its next iteration (turn), which runs no later than the next timer tick.
+ * Owned by the event loop.
  */
 final class ApplyWakeupPolicy {
 
-    /** The number of executed slots that may go unreported to the protocol. A small ring lowers this limit. */
+    /**
+     * The number of executed slots that may go unreported to the protocol. The limit is lower if the ring (the buffer
+     * of slots in memory) is small.
+     */
     private static final int FEW_SLOTS = 8;
 
     private final LoopParts parts;
@@ -40,11 +44,14 @@ final class ApplyWakeupPolicy {
         boolean isWanted = mayWaitForCapacity() || mayWaitForState();
         parts.apply().wakeLoop(isWanted);
         if (isWanted && parts.apply().executedUpTo() != reportedSlot) {
-            parts.mailbox().poke(); // the thread may have finished before the wakeup was enabled
+            parts.mailbox().poke(); // the apply thread may have executed the slots before the wakeup was enabled
         }
     }
 
-    /** Executing slots frees capacity in the session's window, in the ring and in memory. */
+    /**
+     * Returns whether the loop may be waiting for capacity. Executing slots frees memory, space in the ring, and room
+     * for more pending commands in the session.
+     */
     private boolean mayWaitForCapacity() {
         return parts.proposals().hasUnsent()
                 || !parts.batcher().isEmpty()
@@ -54,8 +61,9 @@ final class ApplyWakeupPolicy {
     }
 
     /**
-     * A host acts on the executed state of its catalog, a command may set a timer that is due immediately, and
-     * membership changes and leadership transfers advance step by step.
+     * Returns whether the loop may need to react as soon as a slot is executed. There are three cases. A host acts on
+     * the executed state of its catalog (the group that lists all groups). A command may set a timer that is due
+     * immediately. Membership changes and leadership transfers advance step by step.
      */
     private boolean mayWaitForState() {
         return isCatalog || parts.apply().usesEvents() || !replica.register().isSettled() || replica.isHandingOver();

@@ -48,7 +48,7 @@ record DivergenceContext(
 
     @Override
     public void stop(StorageRefused why) {
-        storage.refuse(why); // the refusal must be durable before the node stops
+        storage.refuse(why); // before the node stops, it must durably mark its data directory as unusable
     }
 
     @Override

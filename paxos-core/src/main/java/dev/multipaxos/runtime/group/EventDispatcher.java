@@ -176,7 +176,10 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
         changes.add(call);
     }
 
-    /** Stops the node if the peer's refusal is sufficient evidence. */
+    /**
+     * Handles a peer's refusal of this node. Stops the node if the refusal is sufficient evidence that the node's data
+     * directory must not be used.
+     */
     @Override
     public void onExcluded(Hello.Refusal refusal) {
         StorageRefused refused = parts.founding().judge(refusal);
@@ -186,7 +189,8 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
         if (refused.reason() != StorageRefused.Reason.OLD_COPY) {
             throw refused;
         }
-        // Record the refusal: a storage grows with each start, so peers would eventually accept a stale copy.
+        // Record the refusal durably. Peers detect a stale copy of a data directory because it holds too little data.
+        // The directory grows with each start, so without this record the peers would eventually accept the stale copy.
         parts.storage().refuse(refused);
     }
 

@@ -37,9 +37,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The single thread that owns the protocol state. Each turn drains the mailbox, processes the events and flushes the
- * output once: one handoff to the journal, one to the state machine and one network flush, regardless of the number of
- * commands.
+ * The single thread that owns the protocol state. Each iteration of the loop, called a turn, drains the mailbox,
+ * processes the events and flushes the output. However many commands a turn handles, it makes one handoff to the
+ * journal, one handoff to the state machine and one network flush.
  */
 public final class EventLoop implements Job {
     private static final Input TICK = new Input.Tick();
@@ -52,7 +52,7 @@ public final class EventLoop implements Job {
         /** Runs the node's periodic checks. Called more than once per second. */
         void runPeriodicChecks(long nowNanos);
 
-        /** Called last when the loop ends, for any reason. */
+        /** Called as the last step when the loop ends, regardless of why it ends. */
         void loopEnded();
 
         /** {@return the node's current status} */
@@ -98,6 +98,7 @@ public final class EventLoop implements Job {
 
     /**
      * Creates the loop.
+     *
      * @param lease the clock that measures leases
      * @param context the node that contains this loop
      */
@@ -186,7 +187,10 @@ public final class EventLoop implements Job {
         alarm.set(reportedExecuted);
     }
 
-    /** Runs a turn of a hosted node that advances the given number of ticks, possibly zero, and checks deadlines. */
+    /**
+     * Runs a visit, which is the periodic turn of a node on a host. The visit advances the protocol by the given number
+     * of ticks, possibly zero, and checks deadlines.
+     */
     public void visit(int ticks) {
         deliverEvents(false);
         pollMonitors();
@@ -197,8 +201,9 @@ public final class EventLoop implements Job {
     }
 
     /**
-     * Runs a turn of a hosted node and defers all non-urgent work to the next visit. With thousands of nodes, their
-     * data is not in the CPU cache, so each component that a turn touches costs more than the protocol itself.
+     * Runs a turn of a hosted node and defers all non-urgent work to the next visit. When a host runs thousands of
+     * nodes, their data is not in the CPU cache. Accessing any additional component during a turn then costs more than
+     * running the protocol itself.
      */
     public void briefTurn(boolean isCrowded) {
         mayHaveCalls |= deliverEvents(false);
@@ -239,9 +244,9 @@ public final class EventLoop implements Job {
     private boolean deliverEvents(boolean hasLeases) {
         clock.begin();
         mailbox.clearPoke();
-        // Read this before draining the mailbox. The thread that restores a snapshot sends Installed before it
-        // publishes the snapshot's slot, so the core never learns that those slots are executed before it learns of the
-        // snapshot.
+        // Read the executed slot before draining the mailbox. The thread that restores a snapshot sends Installed
+        // before it publishes the snapshot's slot, so the protocol always learns of the snapshot before it learns that
+        // the snapshot's slots are executed.
         long executed = parts.apply().executedUpTo();
         List<LoopEvent<? super EventDispatcher>> arrived = mailbox.drain();
         if (hasLeases) {
@@ -270,7 +275,7 @@ public final class EventLoop implements Job {
         leadership.notice();
         leadership.leadershipTransfers().notice();
         submit();
-        lease.heldUntil(replica.leaseUntil()); // publish before sending a promise that ends the lease
+        lease.heldUntil(replica.leaseUntil()); // publish the lease state before sending a promise that ends the lease
         OutOfLine.run(driver::endTurn);
         leadership.notice();
         while (submit()) { // records that became durable have freed capacity
@@ -289,7 +294,10 @@ public final class EventLoop implements Job {
         }
     }
 
-    /** Passes this turn's output to the other threads. The journal is last, because the loop may write it itself. */
+    /**
+     * Passes this turn's output to the other threads. The journal's output comes last, because the loop's own thread
+     * may perform the journal write.
+     */
     private void push() {
         parts.apply().handOver();
         parts.check().handOver();
@@ -298,8 +306,9 @@ public final class EventLoop implements Job {
     }
 
     /**
-     * Returns whether reads may query the members directly. A storage that may not vote yet cannot vouch for
-     * acknowledged writes, and earlier versions do not support the request.
+     * Returns whether a read may ask a quorum of members instead of the leader. This node must already be allowed to
+     * vote, because until then it cannot vouch for acknowledged writes. All connected members must also support the
+     * request, which earlier versions do not.
      */
     private boolean mayAskMembers() {
         return mayRunProtocol()
@@ -326,8 +335,8 @@ public final class EventLoop implements Job {
     }
 
     /**
-     * Runs the ticks that are due. Ticks that were missed during a pause are caught up only up to a limit. Otherwise a
-     * slow node could consider a live leader dead before it has read the leader's messages.
+     * Runs the ticks that are due. After a pause, only a limited number of the missed ticks are run. Otherwise a slow
+     * node could conclude that a live leader has failed, before reading the leader's messages.
      */
     private void tick() {
         long nowNanos = clock.nowNanos();
@@ -355,7 +364,10 @@ public final class EventLoop implements Job {
         leadership.publish();
     }
 
-    /** Runs the periodic work that is specific to one group. A host does the rest once for all its groups. */
+    /**
+     * Runs the periodic work that is specific to one group. On a host, the remaining periodic work is done once for all
+     * groups.
+     */
     private void sweepGroup(long nowNanos) {
         expireCalls(nowNanos);
         parts.apply().flushLazyTasks();
@@ -440,12 +452,15 @@ public final class EventLoop implements Job {
         return lease.isHeld();
     }
 
-    /** {@return whether the protocol runs} It starts after the other initial members have confirmed this storage. */
+    /**
+     * {@return whether the protocol runs} The protocol starts after the other initial members have confirmed this
+     * node's data directory by recording its storage id.
+     */
     public boolean isConfirmed() {
         return parts.founding().isOver();
     }
 
-    /** {@return the initial members whose confirmation this node needs before it may vote, ascending} */
+    /** {@return the initial members whose confirmation this node needs before it may vote, in ascending order} */
     List<Integer> awaitedFounders() {
         return parts.founding().awaited();
     }

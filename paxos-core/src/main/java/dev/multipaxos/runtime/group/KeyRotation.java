@@ -28,7 +28,10 @@ final class KeyRotation {
 
     private static final long POLL_MILLIS = 20;
 
-    /** The pause after a round doubles up to a limit, because each round may write a whole snapshot. */
+    /**
+     * The pause after the first round. The pause doubles after each round, up to a limit, because each round may write
+     * a whole snapshot.
+     */
     private static final long FIRST_PAUSE_MILLIS = 1_000;
 
     private static final long PAUSE_MILLIS_MAX = 60_000;
@@ -55,6 +58,7 @@ final class KeyRotation {
 
     /**
      * Starts the thread.
+     *
      * @return the result, which is completed on a callback thread
      */
     CompletableFuture<EncryptionStatus> start(ThreadFactory threads, Callbacks callbacks, long timeoutNanos) {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves operators' requests to finish a key rotation, one rotation at a time. An operator repeats the request until
- * the rotation has ended. Each request carries a random token, so that it never receives the result of an earlier
- * rotation, which read older keys. Owned by the event loop.
+ * the rotation has ended. Each request carries a random token that identifies its rotation. The operator therefore
+ * never receives the result of an earlier rotation, which used older keys. Owned by the event loop.
  */
 final class KeyRotationRequests {
 

@@ -73,15 +73,15 @@ public final class NodeAssembly {
      */
     private static final int PART_BYTES_MAX = 256 << 10;
     /**
-     * The stack size of the thread that checks commands: half of the default. A nested command that can be decoded with
-     * this stack can be decoded on any thread after it is chosen, even at startup, when code is not yet compiled and
-     * stack frames are larger.
+     * The stack size of the thread that checks commands: half of the default. If a deeply nested command can be decoded
+     * with this smaller stack, any thread can decode the command after it is chosen. This holds even at startup, when
+     * code is not yet compiled and stack frames are larger.
      */
     public static final int CHECK_STACK_BYTES = 512 << 10;
 
     /**
-     * The number of marks that a hosted group keeps to locate the first divergent result. It is small because a host
-     * may run thousands of groups.
+     * The number of marks (samples of the running hash of the results) that a hosted group keeps, in order to locate
+     * the first result that differs between members. The number is small because a host may run thousands of groups.
      */
     private static final int HOSTED_MARKS = 8;
 
@@ -122,6 +122,7 @@ public final class NodeAssembly {
 
     /**
      * Assembles a node.
+     *
      * @param wiring the connections between the components, which a simulation can intercept
      * @param recoveredState the state recovered from the storage
      * @param execution the state machine after the replay
@@ -173,7 +174,8 @@ public final class NodeAssembly {
         handshake.require(execution.levels().now());
         FeatureLevels votedFor =
                 FeatureLevelUpgrade.raisedBy(recoveredState.durable().entries());
-        if (votedFor != null) { // the vote for higher levels may still be chosen
+        // this node voted for a value that raises the feature levels, and that value may still be chosen
+        if (votedFor != null) {
             handshake.require(votedFor);
         }
         gate = new PeerGate(handshake, journal, mailbox);
@@ -210,7 +212,10 @@ public final class NodeAssembly {
         awaitLeases(lease.awaited());
     }
 
-    /** An address that a member announced overrides a configured one, which overrides the bootstrap configuration. */
+    /**
+     * Builds the address book. An address that a member announced overrides an address in the join configuration, and
+     * both override an address in the bootstrap configuration.
+     */
     private AddressBook addresses(RecoveredState recoveredState, Register members) {
         AddressBook book = new AddressBook(identity.contact(), settings.transport(), members);
         book.learnAll(recoveredState.journalMetadata().contacts());
@@ -231,8 +236,8 @@ public final class NodeAssembly {
     }
 
     /**
-     * {@return the maximum bytes of responses that are batched into one client frame} It uses the initial frame limit,
-     * which every client accepts.
+     * {@return the maximum total size of the responses that are batched into one frame for a client} The size is
+     * derived from the cluster's initial frame limit, which every client accepts.
      */
     private int gatheredBytesMax() {
         return identity.founding().frameBytesMax() - ProtocolNumbers.FRAME_OVERHEAD_BYTES;
@@ -243,8 +248,9 @@ public final class NodeAssembly {
     }
 
     private PendingProposals proposals(ClientSession<ProposeCall<?>> session, Wiring wiring) {
-        // Within one run, a host may be removed from a group and added again as another member. The new member executes
-        // the log of the old one, and must not mistake the session that is opened there for its own.
+        // Without restarting, a host may be removed from a group and added again as a different member. The new member
+        // executes the slot that opened the old member's session, and must not mistake that session for its own. The
+        // member id is therefore part of the random seed.
         long member = hosting == null ? 0 : (long) node << 32;
         SplittableRandom random = new SplittableRandom(identity.storageId() ^ identity.bootCount() ^ member);
         return new PendingProposals(
@@ -253,7 +259,7 @@ public final class NodeAssembly {
 
     private TransferJob transfers(Wiring wiring) {
         int frameBytes =
-                // the limit that every member accepts, whenever it was started
+                // the frame limit that every member accepts, regardless of when the member was started
                 identity.frameBytes(execution.levels().now());
         return new TransferJob(
                 identity,
@@ -436,7 +442,7 @@ public final class NodeAssembly {
         return settings.storage().takesTwoThreads() ? JournalJob.OnLoop.WHEN_CALM : JournalJob.OnLoop.NEVER;
     }
 
-    /** The callbacks that the journal needs in order to be written on the loop's thread. */
+    /** The callbacks that the journal job needs when it writes the journal on the event loop's thread. */
     private final class Host implements JournalJob.Context {
 
         @Override
@@ -467,8 +473,9 @@ public final class NodeAssembly {
     }
 
     /**
-     * {@return the maximum command size that the cluster currently accepts} Any thread may call this. The only member
-     * of a cluster applies its own limit immediately, because it records the limit in the log before the command.
+     * {@return the maximum command size that the cluster currently accepts} Any thread may call this. If this node is
+     * the cluster's only member, its configured limit applies immediately, because the node records that limit in the
+     * log before it proposes the command.
      */
     int valueBytesMax() {
         return execution.members().now().isOnly(node)
@@ -503,7 +510,8 @@ public final class NodeAssembly {
 
     /**
      * Creates the threads.
-     * @param host the transport's thread that runs the loop's turns; null if the loop runs them on its own thread
+     *
+     * @param host the transport thread on which the event loop runs; null if the loop has its own thread
      * @param failed called by a thread whose failure must stop the node
      * @return the threads, not yet started, in the order in which they end
      */

@@ -72,9 +72,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running node, which accepts calls and manages its own shutdown. The shutdown, whether caused by a failure or by
- * {@link #close}, happens once and in a fixed order: new calls are rejected, the loop ends, all pending calls fail, the
- * journal and the state machine finish their current work, and the transport and storage are closed. Thread-safe.
+ * A running node, which accepts calls and manages its own shutdown. Either a failure or {@link #close} causes the
+ * shutdown, which happens once and in a fixed order. First, new calls are rejected, the event loop ends, all pending
+ * calls fail and the transport is closed. Then the journal and the state machine finish their current work. Finally,
+ * {@link #close} closes the storage. Thread-safe.
+ *
  * @param <C> the command type
  * @param <R> the result type
  */
@@ -148,7 +150,7 @@ public final class NodeRuntime<C, R> {
                 all.priority());
     }
 
-    /** Creates and starts the threads. This is the last step of a start. */
+    /** Creates and starts the threads. This is the last step of starting a node. */
     public void run() {
         callbacks.begin(threads.forCallbacks("callbacks"));
         listenerDispatcher.begin(threads.forCallbacks("listener"));
@@ -168,7 +170,8 @@ public final class NodeRuntime<C, R> {
 
     /**
      * Implements {@link dev.multipaxos.PaxosNode#propose(Object, Bookmark, Duration)}.
-     * @param bookmark is advanced to include the command; may be null
+     *
+     * @param bookmark the bookmark to advance to the command's slot; may be null
      */
     public CompletableFuture<R> propose(C command, Duration deadline, @Nullable Bookmark bookmark) {
         long deadlineNanos = deadline(deadline);
@@ -184,7 +187,7 @@ public final class NodeRuntime<C, R> {
                     + " bytes, but the limit is " + taken + " until all members run with Limits.valueBytes "
                     + settings.limits().valueBytes()));
         }
-        // A command that the codec can encode but not decode would stop every member once it is chosen.
+        // If the codec could encode a command but not decode it, every member would stop once that command was chosen.
         String problem = assembly.execution().problem(settings.node(), payload);
         if (problem != null) {
             return refused(new PaxosException.NotExecuted("the command was refused: " + problem));
@@ -211,6 +214,7 @@ public final class NodeRuntime<C, R> {
 
     /**
      * Implements {@link dev.multipaxos.StateReader#watch}.
+     *
      * @return the handle that ends the watch
      */
     public <T> Watch watch(Supplier<T> query, Consumer<? super T> listener) {
@@ -221,6 +225,7 @@ public final class NodeRuntime<C, R> {
 
     /**
      * Implements {@link dev.multipaxos.PaxosNode#snapshot}.
+     *
      * @return the slot of the snapshot
      */
     public CompletableFuture<Long> snapshot() {
@@ -237,6 +242,7 @@ public final class NodeRuntime<C, R> {
 
     /**
      * Implements {@link dev.multipaxos.PaxosNode#finishKeyRotation}.
+     *
      * @return the encryption status of the storage after the rotation
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
@@ -247,6 +253,7 @@ public final class NodeRuntime<C, R> {
 
     /**
      * Implements {@link dev.multipaxos.PaxosNode#checkStopSafety}.
+     *
      * @param deadline how long each member has to respond
      */
     public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
@@ -289,6 +296,7 @@ public final class NodeRuntime<C, R> {
 
     /**
      * Implements {@link dev.multipaxos.PaxosNode#transferLeadership(int)}.
+     *
      * @param to the target, or 0 for the most up-to-date member
      * @return the id of the new leader
      */
@@ -302,6 +310,7 @@ public final class NodeRuntime<C, R> {
 
     /**
      * Implements {@link dev.multipaxos.PaxosNode#lastSlots}.
+     *
      * @param count the maximum number of slots
      */
     public CompletableFuture<List<LogSlot>> lastSlots(int count) {
@@ -364,7 +373,7 @@ public final class NodeRuntime<C, R> {
         Snapshots.View snapshot = assembly.loop().snapshots().view();
         long executed = assembly.apply().shownUpTo();
         Register members = assembly.execution().members().now();
-        long chosen = Math.max(view.chosenUpTo(), executed); // the view dates from the last tick
+        long chosen = Math.max(view.chosenUpTo(), executed); // the view was published at the last tick, so it may lag
         return NodeStatus.builder()
                 .node(settings.node())
                 .group(settings.group())
@@ -481,7 +490,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * Called last when the loop ends. Fails the pending calls, which can no longer complete, and stops the other jobs.
+     * Called as the last step when the loop ends. Fails the pending calls, which can no longer complete, and stops the
+     * other jobs.
      */
     private void onLoopEnded() {
         StopReason why = ending.get();
@@ -494,7 +504,7 @@ public final class NodeRuntime<C, R> {
         } catch (RuntimeException e) {
             LOG.error("node {}: the transport could not be closed", settings.node(), e);
         } finally {
-            assembly.finishJobs(); // close() waits for them
+            assembly.finishJobs(); // close() waits for the jobs to end
         }
         callbacks.execute(
                 () -> { // runs after the callbacks of the failed calls
@@ -508,8 +518,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * Implements {@link dev.multipaxos.PaxosNode#close}. A thread that takes part in the shutdown cannot wait for it,
-     * so a call from such a thread starts another thread to finish closing.
+     * Implements {@link dev.multipaxos.PaxosNode#close}. The node's own threads cannot wait for the shutdown, because
+     * they take part in it. If one of them calls this method, a new thread is started to finish closing the node.
      */
     public void close() {
         if (!threads.isJob() && !assembly.loop().isOnThread()) {
@@ -525,8 +535,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * Tries briefly to transfer leadership before a leader closes, so that the cluster need not wait for an election
-     * timeout.
+     * If this node is the leader, tries briefly to transfer leadership before closing, so that the cluster need not
+     * wait for an election timeout.
      */
     private void transferBeforeClose() {
         boolean leads = ending.get() == null && assembly.loop().view().role() == Role.LEADER;
@@ -551,7 +561,7 @@ public final class NodeRuntime<C, R> {
                     settings.node(),
                     String.valueOf(e.getMessage()));
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // the wait for the threads, which follows, handles the interrupt
+            Thread.currentThread().interrupt(); // close() waits for the threads next, and handles the interrupt there
         }
     }
 
@@ -563,7 +573,7 @@ public final class NodeRuntime<C, R> {
         }
     }
 
-    /** Closes a node whose threads were never started, like {@link #close}. */
+    /** Closes the node like {@link #close}, but is used when the node's threads were never started. */
     public void closeWithoutThreads() throws StorageException {
         ending.compareAndSet(null, new StopReason(settings.node(), null));
         onLoopEnded();
@@ -576,8 +586,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * Fails all calls of a node that uses its host's threads, storage and transport. Called on the thread that runs its
-     * turns.
+     * Fails all calls of a node that uses its host's threads, storage and transport. Called on the thread that runs the
+     * node's event loop.
      */
     public void stop(@Nullable Throwable cause) {
         StopReason why = new StopReason(settings.node(), cause);

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the threads of a node and waits for them to end. Disk operations are awaited without a limit, and application
- * code only up to a timeout. A thread that has called {@link System#exit} is not awaited, because it is itself waiting
- * for the thread that closes the node. Thread-safe.
+ * Starts the threads of a node and waits for them to end. There is no time limit on waiting for disk operations, but
+ * waiting for application code is limited by a timeout. A thread that has called {@link System#exit} is not awaited,
+ * because it is itself waiting for the thread that closes the node. Thread-safe.
  */
 public final class NodeThreads {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
@@ -39,7 +39,8 @@ public final class NodeThreads {
      * Creates an empty set of threads.
      *
      * @param node the node's id
-     * @param loader the context class loader for application code; null to inherit that of the starting thread
+     * @param loader the context class loader for application code; null to inherit the class loader of the starting
+     *     thread
      */
     public NodeThreads(int node, @Nullable ClassLoader loader) {
         this.node = node;
@@ -80,7 +81,10 @@ public final class NodeThreads {
         }
     }
 
-    /** {@return whether the calling thread is one of the node's jobs, which take part in its shutdown} */
+    /**
+     * {@return whether the calling thread is one of the node's long-running threads, which take part in the node's
+     * shutdown}
+     */
     public boolean isJob() {
         return jobs.contains(Thread.currentThread());
     }
@@ -107,12 +111,16 @@ public final class NodeThreads {
         } finally {
             closing.remove(self);
             if (interrupted) {
-                self.interrupt(); // deferred until now, because a half-closed node would keep its storage locked
+                // the interrupt was deferred, because aborting the wait would leave the data directory locked
+                self.interrupt();
             }
         }
     }
 
-    /** {@return the next callback thread to wait for, or null} A callback thread may create another before it ends. */
+    /**
+     * {@return the next callback thread to wait for, or null} A callback thread may create another callback thread
+     * before it ends.
+     */
     private @Nullable Thread callback(List<Thread> left) {
         for (Thread thread : applications) {
             if (thread.getState() != Thread.State.TERMINATED && !left.contains(thread) && !closing.contains(thread)) {
@@ -168,7 +176,11 @@ public final class NodeThreads {
         return interrupted;
     }
 
-    /** During process exit every wait is bounded, and unfinished work is recovered as after a crash. */
+    /**
+     * Returns whether the wait for a thread may time out. Normally this applies only to a thread that is running
+     * application code. While the process exits, it applies to every thread, and the next start recovers unfinished
+     * work as it would after a crash.
+     */
     private static boolean mayBeAbandoned(Thread thread) {
         boolean disk = thread instanceof NodeThread job && !job.runsApplicationCode();
         return (!disk && ApplicationCode.where(thread) != null) || isProcessExiting();

@@ -87,7 +87,7 @@ final class PeerMessageDispatcher implements PeerFrames {
         }
     }
 
-    /** Drops an invalid frame, and logs the first one of each kind. */
+    /** Drops an invalid frame, and logs a warning the first time that each kind of problem occurs. */
     private void refuse(String problem) {
         refused.incrementAndGet();
         if (complained.size() < COMPLAINTS_MAX && complained.add(sender + problem)) {
@@ -130,7 +130,8 @@ final class PeerMessageDispatcher implements PeerFrames {
         if (!isAdmitted(envelope)) {
             return;
         } else if (!parts.founding().isOver() || exceedsCapacity(message) || !takesPart()) {
-            refused.incrementAndGet(); // the sender retransmits; this bounds the disk and apply backlogs
+            // dropping the message limits the disk and apply backlogs; the sender retransmits it
+            refused.incrementAndGet();
         } else if (!sources.admits(envelope.from(), message)) {
             refused.incrementAndGet();
         } else if (!replacesFirstSlot(envelope.from(), message) && mayKeep(message)) {
@@ -139,10 +140,12 @@ final class PeerMessageDispatcher implements PeerFrames {
     }
 
     /**
-     * A store may hold data from before slot 1 that the application has not announced. A node that joins such a cluster
-     * therefore begins with a snapshot, and never replays the log from its start.
+     * A durable state machine's store may hold data that existed before slot 1, even if the application has not
+     * declared such data. That data is not in the log. A node that joins a cluster with durable state machines
+     * therefore begins with a snapshot, and never replays the log from slot 1.
      *
-     * @return whether the message would carry slot 1 to such a node, and was handled here instead
+     * @return true if the message requests or carries slot 1 for such a joining node, and so must not be passed to the
+     *     protocol
      */
     private boolean replacesFirstSlot(int from, Message message) {
         if (message instanceof Message.CatchUpRequest request
@@ -159,8 +162,9 @@ final class PeerMessageDispatcher implements PeerFrames {
     }
 
     /**
-     * A node that responds can become a member and replace a healthy one. A new node therefore does not respond until
-     * its disk has free space and its seeds have confirmed the cluster.
+     * Returns whether this node responds to protocol messages. Once a new node responds, it can become a member and
+     * replace a healthy member. A new node therefore does not respond until its disk has free space and its seeds (the
+     * addresses through which it joins) have confirmed that it is in the right cluster.
      */
     private boolean takesPart() {
         return (!admissionControl.isDiskFull() && !seeds.isPending())
@@ -168,8 +172,8 @@ final class PeerMessageDispatcher implements PeerFrames {
     }
 
     /**
-     * Returns whether this node can read the values in a message. If they raise the levels, peers must support the new
-     * levels from now on.
+     * Returns whether this node can read the values in a message. If the values raise the cluster's feature levels,
+     * this node requires its peers to support the new levels from now on.
      */
     private boolean mayKeep(Message message) {
         FeatureLevels raised = FeatureLevelUpgrade.raisedBy(message);
@@ -196,7 +200,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     }
 
     @Override
-    public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+    public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
         int from = envelope.from();
         wasEdge = true;
         if (!isAdmitted(envelope)) {
@@ -215,7 +219,7 @@ final class PeerMessageDispatcher implements PeerFrames {
             leadership.leadershipTransfers().onHandOver(from, wanted);
         } else if (controlMessage instanceof ControlMessage.HandOverRefused refused) {
             leadership.leadershipTransfers().onRefused(from, refused);
-            // the peer's frames are accepted, so its storage id is durably recorded here
+            // this node has already recorded the peer's storage id durably, or it would not have accepted the frame
         } else if (controlMessage instanceof ControlMessage.PinRequest) {
             parts.outbox().send(from, new ControlMessage.PinReply(envelope.storageId()));
         } else if (controlMessage instanceof ControlMessage.PinReply reply

@@ -17,14 +17,17 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Requests the status of other members with the request that operators use. Thread-safe. */
+/** Asks other members for their status, using the same request that operators use. Thread-safe. */
 final class StatusSurvey {
     private static final Logger LOG = LoggerFactory.getLogger(StatusSurvey.class);
 
     private final Transport transport;
     private final Bytes hello;
 
-    /** The handshake names the cluster, so that a node of another cluster at a member's address refuses the request. */
+    /**
+     * Creates the survey. The handshake in {@code hello} identifies the cluster. If a member's address now belongs to a
+     * node of another cluster, that node therefore refuses the request.
+     */
     StatusSurvey(Transport transport, Bytes hello) {
         this.transport = transport;
         this.hello = hello;

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the event loop's turns on a transport thread, so that incoming and outgoing messages need no thread handoff. The
- * thread that runs this job only waits for the loop to end, and then performs the shutdown.
+ * Runs the event loop's iterations (turns) on a transport thread, so that incoming and outgoing messages need no thread
+ * handoff. The thread that runs this job only waits for the loop to end, and then performs the shutdown.
  */
 final class TransportThreadLoop implements Job {
 
@@ -44,7 +44,8 @@ final class TransportThreadLoop implements Job {
     public boolean step() throws Exception {
         ClassLoader loader = Thread.currentThread().getContextClassLoader();
         host.execute(() ->
-                Thread.currentThread().setContextClassLoader(loader)); // for codecs, as on every thread of the node
+                // codecs need this class loader, which every thread of the node has
+                Thread.currentThread().setContextClassLoader(loader));
         mailbox.wakeBy(this::scheduleTurn);
         Runnable endTicks = host.repeat(turns, tickNanos);
         awaitEnd();

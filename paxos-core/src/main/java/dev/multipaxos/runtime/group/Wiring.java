@@ -11,8 +11,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the components of a node. In production they are connected directly. The simulator intercepts the
- * connections to observe them, and substitutes extreme parameters.
+ * Connects the components of a node. In production the components are connected directly. The simulator intercepts the
+ * connections to observe the components, and replaces the normal parameters with extreme values.
  */
 public interface Wiring {
 
@@ -29,7 +29,7 @@ public interface Wiring {
         return time();
     }
 
-    /** {@return the rules of the session table; the same on every member} */
+    /** {@return the rules of the session table, which must be the same on every member} */
     default SessionRules sessions() {
         return SessionRules.STANDARD;
     }
@@ -51,7 +51,7 @@ public interface Wiring {
     /**
      * Returns the initial configuration to use.
      *
-     * @param founded the configuration in the founding record
+     * @param founded the initial members and quorums with which the cluster was bootstrapped
      */
     default Configuration configuration(Configuration founded) {
         return founded;
@@ -71,22 +71,22 @@ public interface Wiring {
         return network;
     }
 
-    /** Wraps the receiver of the driver's chosen values. */
+    /** Wraps the component to which the driver delivers chosen values. */
     default Driver.Application application(Driver.Application application) {
         return application;
     }
 
-    /** Wraps the execution of chosen slots, for both the replay and the applier. */
+    /** Wraps the execution of chosen slots, both during the journal replay and on the apply thread. */
     default SlotExecution execution(SlotExecution execution) {
         return execution;
     }
 
     /**
-     * Returns the storage id of an initial member that the leader has not heard from since it started.
+     * Returns the storage id of an initial member that has not contacted the leader since the leader started.
      *
      * @param node the initial member
-     * @return the storage id that the member wrote into the log, which it can do only after it is confirmed; otherwise
-     *     0
+     * @return the storage id that the member wrote into the log, or 0 if it has written none. A member can write its id
+     *     only after the other initial members have confirmed its data directory
      */
     default long announcedStorage(int node) {
         return 0;

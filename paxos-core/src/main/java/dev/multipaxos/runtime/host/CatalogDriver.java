@@ -19,8 +19,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Drives the catalog's node and performs the host's catalog duties: it joins as a member, announces its start, reports
- * completed work, and removes retired hosts. If the catalog's node stops, the host stops. Owned by the loop.
+ * Runs this host's node of the catalog, which is the replicated group that lists all hosts and groups. This class also
+ * adds the host as a member of the catalog, announces that the host has started, reports completed work, and removes
+ * retired hosts. If the catalog's node stops, the host stops. Owned by the host's event loop.
  */
 final class CatalogDriver implements PooledGroup {
 
@@ -52,7 +53,7 @@ final class CatalogDriver implements PooledGroup {
         node.wakeBy(this::requestTurn);
     }
 
-    /** Gives the node a turn, if it has asked for one or a tick has passed. */
+    /** Runs one iteration (turn) of the node's event loop, if the node has requested a turn or a tick has passed. */
     void turn(boolean isTick) {
         if (!wakeRequested && !isTick) {
             return;
@@ -140,8 +141,9 @@ final class CatalogDriver implements PooledGroup {
     }
 
     /**
-     * Handles a compaction of the journal. A vote that was never chosen would retain its segment until a command fills
-     * that slot.
+     * Handles a compaction of the journal. If this node voted for a value that was never chosen, the journal segment
+     * with that vote cannot be deleted until a command fills the slot. In that case the host repeats its announcement,
+     * which provides such a command.
      */
     void onSweep() {
         if (isCurrent && reporting == 0 && node.replica().top() > node.replica().chosenUpTo()) {

@@ -27,16 +27,19 @@ import org.slf4j.LoggerFactory;
 final class Clients {
     private static final Logger LOG = LoggerFactory.getLogger(Clients.class);
 
-    /** The maximum number of lookups that wait for the catalog. Further ones are dropped, and their clients retry. */
+    /**
+     * The maximum number of lookups that wait for the catalog. Further lookups are dropped, and their clients retry.
+     */
     private static final int PENDING_LOOKUPS_MAX = 16_384;
 
-    /** A lookup of a name that is not in the local catalog. */
+    /** A lookup of a group name that is not in this host's copy of the catalog (the replicated list of groups). */
     private record PendingLookup(long connection, ClientMessage.Locate question) {}
 
     private final HostParts host;
     private final GroupReconciler groupReconciler;
 
-    // These maps index the same pairs: a running group, and a connection that its node knows.
+    // Both maps record which client connections have called which running groups. The first is keyed by connection, and
+    // the second by group.
     private final Map<Long, Set<HostedGroup<?, ?, ?>>> called = new HashMap<>();
     private final Map<HostedGroup<?, ?, ?>, Set<Long>> callers = new HashMap<>();
 
@@ -91,8 +94,8 @@ final class Clients {
     }
 
     /**
-     * Returns the id of a command or query, and rejects all other requests. A node would otherwise change its
-     * membership for a client, but the membership of a group is managed by the catalog.
+     * Returns the id of a command or query, and rejects all other requests. Without this check, a client could ask a
+     * group's node to change the group's membership, which only the catalog may manage.
      */
     private static long idOfCall(ClientMessage message) throws WireException {
         if (message instanceof ClientMessage.Submit submit) {
@@ -161,7 +164,10 @@ final class Clients {
         }
     }
 
-    /** Starts one read for all waiting lookups, so that clients cannot exhaust the catalog's request budget. */
+    /**
+     * Starts a single catalog read that serves all waiting lookups, so that clients cannot exhaust the catalog's
+     * request budget.
+     */
     private void readCatalog() {
         if (readsCatalog || pendingLookups.isEmpty()) {
             return;
@@ -188,7 +194,10 @@ final class Clients {
         readCatalog();
     }
 
-    /** Omits the cause of a group's failure, because any client may ask and the cause may quote the state. */
+    /**
+     * Builds the response to a lookup. If the group has failed, the response omits the cause, because any client may
+     * send a lookup and the cause may contain data from the state machine.
+     */
     private ClientMessage.Located locate(ClientMessage.Locate question) {
         GroupEntry entry = host.catalog().group(question.name());
         if (entry == null || entry.ending()) {

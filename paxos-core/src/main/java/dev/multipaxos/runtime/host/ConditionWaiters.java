@@ -15,10 +15,11 @@ final class ConditionWaiters {
 
     /**
      * One waiting caller.
+     *
      * @param isOver the condition, evaluated on the loop
      * @param deadlineNanos when the wait ends regardless of the condition
-     * @param then receives null, or the reason if the host has stopped; called on the loop, or by {@code add} after the
-     *     stop
+     * @param then called when the wait ends. Its argument is null, or the stop reason if the host has stopped. It runs
+     *     on the loop, except that {@code add} calls it directly if the host has already stopped
      */
     private record Wait(BooleanSupplier isOver, long deadlineNanos, Consumer<@Nullable StopReason> then) {}
 

@@ -18,15 +18,16 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Reconciles the groups on this host with the catalog's placements. Owned by the loop; any thread may look up a group.
+ * Opens and deletes groups so that this host matches the catalog. The catalog is the replicated list of all groups and
+ * their placements; a placement is a group's replica on one host. Owned by the loop; any thread may look up a group.
  */
 final class GroupReconciler {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupReconciler.class);
 
     /**
-     * The maximum number of groups that move to this host at the same time. A move that exceeds {@code ARRIVING_NANOS}
-     * continues, but no longer counts toward the limit.
+     * The maximum number of groups that move to this host at the same time. A move that takes longer than {@code
+     * ARRIVING_NANOS} continues, but no longer counts toward the limit.
      */
     private static final int ARRIVING_MAX = 256;
 
@@ -39,7 +40,8 @@ final class GroupReconciler {
     private final ArrayDeque<HostedGroup<?, ?, ?>> unfounded = new ArrayDeque<>();
     private final ArrayDeque<HostedGroup<?, ?, ?>> awaited = new ArrayDeque<>();
     private final Map<HostedGroup<?, ?, ?>, Long> arriving = new LinkedHashMap<>(); // Values are start times.
-    private final Set<Integer> ending = new HashSet<>(); // The groups whose local deletion was or will be reported.
+    // The groups whose deletion from this host has been, or will be, reported to the catalog.
+    private final Set<Integer> ending = new HashSet<>();
     private boolean isCurrent;
 
     GroupReconciler(HostLoop loop, HostParts host) {
@@ -111,9 +113,9 @@ final class GroupReconciler {
     }
 
     /**
-     * Opens a group immediately if the journal contains it. Other groups wait until the catalog is known to be current.
-     * After a crash, the catalog may still list a placement that has ended and was deleted, and that member would
-     * restart without its promises.
+     * Opens a group immediately if the journal contains it. Any other group is opened only once this host's copy of the
+     * catalog is known to be up to date. After a crash, an outdated copy may still list a placement whose data this
+     * host has already deleted. Opening that placement would restart a member that has forgotten its promises.
      */
     private void add(GroupEntry entry, Placement own) {
         HostedType<?, ?, ?> type = types.get(entry.type());
@@ -123,7 +125,8 @@ final class GroupReconciler {
             if (host.journal().has(own.number())) {
                 throw new IllegalStateException(missing);
             }
-            // The group was placed here before the catalog learned which types this run supports.
+            // The group was placed here before the catalog learned which types this host supports since its latest
+            // start.
             LOG.atLevel(host.herald().level(Level.WARN)).log("{}, or move the group. It does not run here", missing);
             return;
         }
@@ -165,7 +168,8 @@ final class GroupReconciler {
     }
 
     /**
-     * Called when the catalog has executed a command of this run, and hence all commands that earlier runs acted on.
+     * Called when the local catalog has executed a command that this host proposed after its latest start. The catalog
+     * has then also executed every command that the host acted on before that start.
      */
     void onCurrent() {
         follow();

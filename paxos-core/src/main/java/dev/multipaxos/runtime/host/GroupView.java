@@ -68,7 +68,10 @@ final class GroupView {
         return 1 + slotsPerSecond / 10;
     }
 
-    /** {@return whether the group has had no leader for the given time; true only once per leaderless period} */
+    /**
+     * {@return whether the group has had no leader for the given time} This method returns true only once for each
+     * period without a leader.
+     */
     boolean takeLeaderless(long nowNanos, long forNanos) {
         boolean isNews = leader == 0 && !reportedLeaderless && nowNanos - sinceNanos >= forNanos;
         reportedLeaderless |= isNews;
@@ -76,8 +79,8 @@ final class GroupView {
     }
 
     /**
-     * {@return whether the leader has led long enough to attempt a leadership transfer; the delay doubles after each
-     * failed attempt}
+     * {@return whether the leader has led long enough to attempt a leadership transfer} The required time doubles after
+     * each failed attempt.
      */
     boolean takeHandOver(long nowNanos, long afterNanos) {
         long led = nowNanos - sinceNanos;

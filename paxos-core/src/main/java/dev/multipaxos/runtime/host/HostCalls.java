@@ -26,12 +26,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the application's requests to a host: catalog changes, and calls to groups that are not open yet. No method
- * blocks, and futures are completed on callback threads. Thread-safe.
+ * Handles the application's requests to a host: changes to the catalog (the replicated list of hosts and groups), and
+ * calls to groups that are not open yet. No method blocks, and futures are completed on callback threads. Thread-safe.
  */
 public final class HostCalls {
 
-    /** The maximum time that a call waits for groups to move. The moves continue after it. */
+    /** The maximum time that a call waits for groups to move. The moves continue even after the call has timed out. */
     private static final Duration MOVE_DEADLINE = Duration.ofHours(1);
 
     private static final int REPLICAS = 3;
@@ -50,7 +50,10 @@ public final class HostCalls {
         this.isExecuting = () -> NodeThread.isDoing(host.workerPools().apply());
     }
 
-    /** Implements {@link dev.multipaxos.PaxosHost#create}. 0 replicas means three, or all hosts if there are fewer. */
+    /**
+     * Implements {@link dev.multipaxos.PaxosHost#create}. If {@code replicas} is 0, the group gets three replicas, or
+     * one replica per host if there are fewer than three hosts.
+     */
     public CompletableFuture<Integer> create(GroupType<?, ?, ?> type, String name, int replicas) {
         return admitAndRun(() -> replicas(replicas)
                 .thenCompose(
@@ -58,8 +61,9 @@ public final class HostCalls {
     }
 
     /**
-     * Determines the number of replicas. A count below three is permanent, so this also counts joining hosts and hosts
-     * that a lagging catalog does not list yet.
+     * Determines the number of replicas. A group that is created with fewer than three replicas keeps that number
+     * permanently. To avoid too low a number, this method also counts hosts that are still joining, and hosts that a
+     * lagging local catalog does not list yet.
      */
     private CompletableFuture<Integer> replicas(int wanted) {
         if (wanted > 0 || hosts().size() >= REPLICAS) {
@@ -100,8 +104,8 @@ public final class HostCalls {
     }
 
     /**
-     * A host that rebuilds its replica deletes it first. Unless the other replicas form a majority, that would destroy
-     * the group.
+     * Checks that a replica can safely be rebuilt, which is requested by moving it to the same host. The host deletes
+     * its replica before rebuilding it. The deletion would destroy the group unless the other replicas form a majority.
      */
     private void checkRenewal(String name, int from, int to) {
         GroupEntry entry = catalog.group(name);
@@ -117,7 +121,10 @@ public final class HostCalls {
         }
     }
 
-    /** A move is complete only when this host has also applied it, so that the caller's next call sees the result. */
+    /**
+     * A move counts as complete only when the catalog records it as finished and this host has also applied that
+     * change. This ensures that the caller's next call sees the result.
+     */
     private boolean isMoving(int id) {
         GroupEntry entry = catalog.group(id);
         HostedGroup<?, ?, ?> here = loop.groupReconciler().get(id);
@@ -145,7 +152,7 @@ public final class HostCalls {
                                 + ": each needs a majority of its hosts and its new host")));
     }
 
-    /** A host that retires itself may learn of its removal from its peers before it reads that in the log. */
+    /** A host that retires itself may learn of its removal from its peers before it reads the removal in the log. */
     private boolean isGone(int id) {
         StopReason why = loop.stopReason();
         return host.catalogNode().replica().register().isRemoved(id)
@@ -209,7 +216,8 @@ public final class HostCalls {
             HostedGroup<S, C, R> group = find(type, name);
             return !isPlacedHere(type, name) || (group != null && (group.running() != null || group.failure() != null));
         };
-        // A lagging catalog may list an earlier group of this name, so only a current one can rule the group out.
+        // A lagging local catalog may still list an earlier group of this name. Only an up-to-date catalog can
+        // therefore show that the group does not run here.
         Supplier<CompletableFuture<Boolean>> decided = () -> awaitInTurn(name, isDecided, deadlineNanos);
         return admitAndRun(() -> (isPlacedHere(type, name)
                         ? decided.get().thenApply(ignored -> true)
@@ -225,7 +233,10 @@ public final class HostCalls {
         return Duration.ofNanos(Math.max(1, deadlineNanos - host.time().nanoTime()));
     }
 
-    /** A group that is slow to open gets no larger share of the call budget than a running one. */
+    /**
+     * Waits for a group to open. The waiting calls may use no more of the host's budget for pending calls than the
+     * calls of a running group may use.
+     */
     private CompletableFuture<Boolean> awaitInTurn(String name, BooleanSupplier isDecided, long deadlineNanos) {
         int most = HostedGroup.callsMax(host.limits());
         CompletableFuture<Boolean> over = early.merge(name, 1, Integer::sum) > most
@@ -300,7 +311,10 @@ public final class HostCalls {
         return ask(command, deadlineNanos(host.timing().callDeadline()));
     }
 
-    /** Retries while the refusal may be temporary: hosts that have just started are not in the catalog yet. */
+    /**
+     * Proposes a command to the catalog, and retries if the catalog refuses it for a reason that may be temporary. For
+     * example, a host that has just started is not in the catalog yet.
+     */
     private CompletableFuture<Integer> ask(Supplier<CatalogCommand> command, long deadlineNanos) {
         CompletableFuture<Answer> asked = host.catalogNode()
                 .calls()
@@ -349,8 +363,8 @@ public final class HostCalls {
     }
 
     /**
-     * Counts a call against the budget, and completes it on a callback thread, so that the application's stages never
-     * run on the threads that complete its steps.
+     * Counts a call against the budget, and runs the call's steps. The call's future is completed on a callback thread,
+     * so that stages chained by the application never run on the internal threads that complete those steps.
      */
     private <T> CompletableFuture<T> admitAndRun(Supplier<CompletableFuture<T>> steps) {
         if (!host.requestBudget().enter(1, 0)) {

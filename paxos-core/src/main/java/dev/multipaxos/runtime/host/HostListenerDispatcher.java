@@ -14,9 +14,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Delivers events to the application's listener, in order, on a dedicated thread. It also limits warnings, so that
- * thousands of groups cannot flood the log. Before {@link #begin}, the listener is called on the thread that reports
- * the event. Thread-safe.
+ * Delivers events to the application's listener, in order, on a dedicated thread. This class also limits the rate of
+ * logged warnings, so that thousands of groups cannot flood the log. Before {@link #begin}, the listener is called on
+ * the thread that reports the event. Thread-safe.
  */
 final class HostListenerDispatcher {
 
@@ -87,7 +87,10 @@ final class HostListenerDispatcher {
         }
     }
 
-    /** {@return the level at which a group logs a message that a single node would log at the given level} */
+    /**
+     * {@return the log level that a hosted group uses for a message} The argument is the level that a standalone node
+     * would use for the same message.
+     */
     Level level(Level wanted) {
         return wanted.toInt() >= Level.WARN.toInt() && mayWarn() ? wanted : Level.DEBUG;
     }

@@ -26,23 +26,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The single thread that runs the protocol for all groups of a host. Each turn drains the mailbox, gives a turn to
- * every group with new input, and then pushes the output of all groups together: one hand-off to the disk, one to the
- * state machines, and one network flush.
+ * The single thread that runs the protocol for all groups of a host. Each iteration of the loop, called a turn, drains
+ * the mailbox and lets every group with new input process that input. The loop then pushes the output of all groups
+ * together, with one handoff to the disk, one handoff to the state machines, and one network flush.
  */
 final class HostLoop implements Job, Hosting.Context {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostLoop.class);
 
-    /** The number of group turns after which output is pushed and any due heartbeats are sent. */
+    /**
+     * After running this many groups within one turn, the loop pushes their output and sends any heartbeats that are
+     * due.
+     */
     private static final int GROUPS_AT_ONCE = 256;
 
-    /** The number of groups in one turn that is enough to keep the pipeline full. */
+    /** If at least this many groups have input in one turn, their combined work is enough to keep the pipeline full. */
     private static final int CROWD = 16;
 
     private static final long SECOND_NANOS = 1_000_000_000;
 
-    /** The number of election timeouts after which a write counts as hung, as for a single node. */
+    /**
+     * The number of election timeouts after which a disk write counts as hung. A standalone node uses the same number.
+     */
     private static final int HANG_ELECTIONS = 8;
 
     private final HostParts parts;
@@ -68,7 +73,7 @@ final class HostLoop implements Job, Hosting.Context {
     private long balancedNanos;
     private long crowdedNanos; // The last time that a turn had at least CROWD groups.
     private boolean isDiskHealthy = true;
-    private long visitNanos; // The time between two visits of a group.
+    private long visitNanos; // The time between two visits (periodic checks) of a group.
     private long wokenEpoch;
     private long diskBytes; // The bytes that all groups have queued for the disk.
     private long applyBytes;
@@ -176,8 +181,8 @@ final class HostLoop implements Job, Hosting.Context {
     }
 
     /**
-     * Caps the elapsed ticks, so that a host that was slow itself does not time out peers before reading their
-     * messages.
+     * Handles the elapsed ticks. Their number is capped, so that a host that was itself paused does not consider its
+     * peers timed out before it has read their messages.
      */
     private void tick(long due) {
         peers.pass((int) Math.min(due, parts.timing().heartbeatTicks()));
@@ -214,7 +219,10 @@ final class HostLoop implements Job, Hosting.Context {
         }
     }
 
-    /** Ignores frames from a host until the catalog's node has admitted one of its heartbeats. */
+    /**
+     * Passes a frame to its group. Frames from a host are ignored until the node of the catalog (the group of all
+     * hosts) has accepted a heartbeat from that host.
+     */
     void onFrame(int from, Envelope address, Bytes frame) {
         HostedGroup<?, ?, ?> group = groupReconciler.get(address.group());
         if (group != null && peers.get(from).lastStatus().life() != 0) {
@@ -239,8 +247,9 @@ final class HostLoop implements Job, Hosting.Context {
     }
 
     /**
-     * A group may have seen a disk shortage that began and ended between two heartbeats, and must be notified of its
-     * end.
+     * Records the level of free disk space that a group has seen. The loop checks the space only once per heartbeat, so
+     * a group may have seen a shortage that began and ended between two checks. That group must be notified that the
+     * shortage is over.
      */
     void onSpaceLevelSeen(DiskSpace.Level seen) {
         isSpaceLevelDisputed |= seen != spaceLevel;
@@ -261,7 +270,10 @@ final class HostLoop implements Job, Hosting.Context {
         return parts.limits().retainedBytes() / (tickScheduler.awake() + 1);
     }
 
-    /** Slow or hung state machines do not throttle a group whose own state machine keeps up. */
+    /**
+     * A group whose own state machine keeps up is not throttled because the state machines of other groups are slow or
+     * hung.
+     */
     @Override
     public boolean isBehind(long ownApplyBytes) {
         long most = 2 * parts.limits().inFlightBytes();

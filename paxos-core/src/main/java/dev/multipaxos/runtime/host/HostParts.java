@@ -16,8 +16,8 @@ import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 
 /**
- * The components shared within a host. {@code limits} are the configured limits, or the larger limits of the cluster
- * that the host has joined.
+ * The components shared within a host. {@code limits} holds the host's configured limits. If the host has joined a
+ * cluster with larger limits, it holds the cluster's limits instead.
  */
 record HostParts(
         HostSettings settings,

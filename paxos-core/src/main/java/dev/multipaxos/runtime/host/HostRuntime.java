@@ -45,8 +45,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Assembles a host and manages its lifecycle. {@link #start} runs the host on its own threads. After {@link #open}, the
- * caller runs each step itself, as the simulator does. Thread-safe, except for those steps.
+ * Assembles a host and manages its lifecycle. {@link #start} runs the host on its own threads. {@link #open} creates a
+ * host without threads, and the caller then runs each step of the host manually, as the simulator does. This class is
+ * thread-safe, except for the methods that run those steps.
  */
 public final class HostRuntime {
 
@@ -69,6 +70,7 @@ public final class HostRuntime {
 
     /**
      * Starts a host and its threads. A pending interrupt of the calling thread is deferred until this method returns.
+     *
      * @throws PaxosException.StartFailed if the host cannot start; all resources have been released
      */
     public static HostRuntime start(HostSettings settings) {
@@ -91,7 +93,8 @@ public final class HostRuntime {
 
     /**
      * Reads the journal and starts the transport.
-     * @return a host without threads, which runs only when the caller steps it
+     *
+     * @return a host without threads, which makes progress only when the caller runs its steps
      * @throws IOException if the storage cannot be opened or the address cannot be bound; all resources have been
      *     released
      */
@@ -213,7 +216,10 @@ public final class HostRuntime {
         return loop.groupReconciler().all();
     }
 
-    /** {@return the catalog's node, which owns the host's identity, connections and disk} */
+    /**
+     * {@return this host's node of the catalog, the group that lists all hosts and groups} This node owns the host's
+     * identity, connections and disk.
+     */
     public HostedNode<?, ?> catalogNode() {
         return parts.catalogNode();
     }
@@ -266,8 +272,8 @@ public final class HostRuntime {
     }
 
     /**
-     * Implements {@link dev.multipaxos.PaxosHost#close}. The host's own threads cannot wait for the shutdown, so a call
-     * from one of them starts another thread that waits.
+     * Implements {@link dev.multipaxos.PaxosHost#close}. The host's own threads cannot wait for the shutdown, so if one
+     * of them calls this method, a new thread is started to do the waiting.
      */
     public void close() {
         loop.stop(null);
@@ -288,7 +294,7 @@ public final class HostRuntime {
 
     // ---- manual steps. An exception stops the host permanently. To simulate a crash, discard the host.
 
-    /** {@return whether events are waiting for a turn of the loop} */
+    /** {@return whether events are waiting for the next iteration (turn) of the event loop} */
     public boolean hasMail() {
         return parts.mailbox().hasMail();
     }
@@ -300,6 +306,7 @@ public final class HostRuntime {
 
     /**
      * Runs one turn of the loop.
+     *
      * @return the failure that stopped the host; null if it is running
      */
     public @Nullable Throwable turn() {

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The validated configuration of a host.
+ *
  * @param host the host's id; 0 if it joins with any free id
  * @param membership the initial hosts; empty if the host joins
  * @param joinConfig how the host joins a running cluster; null if it starts as an initial host
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param types the supported group types
  * @param groupsMax the maximum number of groups
  * @param listener receives the host's events
- * @param loader the class loader for application code; null for that of the thread that starts the host
+ * @param loader the class loader for application code; null to use the class loader of the thread that starts the host
  */
 public record HostSettings(
         int host,
@@ -46,8 +47,8 @@ public record HostSettings(
         @Nullable ClassLoader loader) {
 
     /**
-     * {@return the retention settings of each node} The host itself schedules snapshots and verifies that they can be
-     * restored.
+     * {@return the retention settings of each node} The nodes neither schedule nor verify their own snapshots, because
+     * the host schedules the snapshots and verifies that they can be restored.
      */
     Retention nodeRetention() {
         return retention.withSnapshotEveryBytes(0).withUnverifiedSnapshotLogBytes(0);

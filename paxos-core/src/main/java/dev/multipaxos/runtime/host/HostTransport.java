@@ -16,9 +16,10 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transport that all groups of a host share. The catalog's node uses it as a standalone node would: it performs
- * handshakes, admits peers and opens connections. Host heartbeats and the frames of other groups are filtered out of
- * the incoming traffic and passed to the loop.
+ * The transport that all groups of a host share. The node of the catalog (the group in which every host is a member)
+ * uses this transport as a standalone node would: that node performs handshakes, admits peers and opens connections.
+ * Host heartbeats and the frames of other groups are filtered out of the incoming traffic and passed to the host's
+ * event loop.
  */
 final class HostTransport implements Transport {
 
@@ -147,8 +148,8 @@ final class HostTransport implements Transport {
         }
 
         /**
-         * Routes a host heartbeat or a group's frame to the loop. Heartbeats use a part of the mailbox that a host does
-         * not otherwise need, so that load cannot crowd them out.
+         * Routes a host heartbeat or a group's frame to the loop. Heartbeats are queued in a section of the mailbox
+         * that a host uses for no other purpose, so that heavy traffic cannot displace them.
          */
         private boolean isRouted(Mailbox.Part part, int host, Bytes frame) {
             int bytes = frame.length() + FRAME_OVERHEAD_BYTES;

@@ -25,8 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
- * One placement of a group on this host. It is created when the catalog assigns it, and then waits, opens, runs and
- * stops. Owned by the loop, except where stated otherwise.
+ * A group's replica on this host, also called a placement. An instance is created when the catalog (the replicated list
+ * of groups) assigns the replica to this host. The instance then waits until it may open, opens, runs and finally
+ * stops. Owned by the host's event loop, except where stated otherwise.
+ *
  * @param <S> the state machine type
  * @param <C> the command type
  * @param <R> the result type
@@ -35,7 +37,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
 
     private static final Logger LOG = NodeLog.of(HostedGroup.class);
 
-    /** An apply backlog below this size is not counted for a calm group. */
+    /**
+     * A group is calm if its only remaining work is to execute a few slots, which must total less than this many bytes.
+     * The backlog of a calm group is not added to the host's backlog.
+     */
     private static final int FEW_BYTES = 8 << 10;
 
     /** One group may use {@code 1 / SHARE} of the host's request budget. */
@@ -237,7 +242,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
     }
 
-    /** Stops only this group, unless the process is out of memory. Removal from the membership is not a failure. */
+    /**
+     * Handles a failure by stopping this group. The other groups keep running, unless the process is out of memory. If
+     * the cause is that this member was removed from the group, the group stops without reporting a failure.
+     */
     private void fail(Throwable cause) {
         if (cause instanceof OutOfMemoryError error) {
             throw error;
@@ -294,8 +302,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     // ---- turns
 
     /**
-     * Drops frames for an earlier placement, and frames from a member that the local catalog does not list yet. The
-     * sender retries.
+     * Passes a frame to the group's node. The frame is dropped if it is addressed to an earlier placement of the group
+     * on this host, or if the local catalog does not list its sender yet. The sender retries.
      */
     void onFrame(int fromHost, Envelope address, Bytes frame) {
         Running run = running;
@@ -313,7 +321,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
     }
 
-    /** Handles a change in host reachability. Groups without a reachable leader are visited first. */
+    /**
+     * Handles a change in host reachability. The host schedules a visit (periodic check) of the group, and visits
+     * groups without a reachable leader first.
+     */
     void onHostsChanged() {
         int leader = view.leader();
         if (running == null) {
@@ -341,7 +352,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     void handOver(Placement to) {
         Running run = running;
         if (run != null) {
-            // The target must have responded recently, which requires a heartbeat, and heartbeats are sent on ticks.
+            // A transfer requires a recent response from the target. The target responds to heartbeats, which are sent
+            // only on ticks, so the group is woken and given ticks now.
             run.node().handle(new Input.HandOver(to.member()));
             loop.tickScheduler().wake(place);
             visit();
@@ -395,12 +407,15 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         return replica.logBytes() > loop.retainedBytesEach() && replica.isExecutedInMemory();
     }
 
-    /** A calm group is not given a turn merely to learn that its state machine has finished. */
+    /**
+     * If the group is calm, the apply thread does not wake the loop merely to report that the group's slots have been
+     * executed.
+     */
     private void afterTurn(Running run, boolean isCalm) {
         HostedNode<?, ?> node = run.node();
         node.apply().wakeLoop(!isCalm);
         if (!isCalm && node.apply().executedUpTo() >= node.replica().slotOut()) {
-            requestTurn(); // Apply may have finished before the wake-up was requested.
+            requestTurn(); // The apply thread may have finished before the wake-up was requested.
         }
         run.quiescence().claim(false);
         run.work().afterTurn(loop.nowNanos());
@@ -414,7 +429,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     /**
-     * Advances the group by one heartbeat interval, or makes it quiescent.
+     * Advances the group's time by one heartbeat interval, or makes the group quiescent. A quiescent group gets no
+     * ticks and sends no messages.
+     *
      * @return whether the group received ticks, which generate messages
      */
     boolean visit() {
@@ -462,7 +479,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         return !rests;
     }
 
-    /** Performs the leader's part of a move, and returns whether that needs ticks. */
+    /**
+     * Performs the leader's part of moving a replica to another host. Returns whether the move needs ticks to make
+     * progress.
+     */
     private boolean move(HostedNode<?, ?> node, Replica replica) {
         int number = entry.newest().number();
         if (ReplicaMover.isDone(entry, replica.register())

@@ -42,7 +42,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group type on a host. It creates the nodes of the type's groups and holds the state that they share. Thread-safe.
+ * One group type on a host. This class creates the node for each group of that type, and holds the state that these
+ * nodes share. Thread-safe.
+ *
  * @param <S> the state machine type
  * @param <C> the command type
  * @param <R> the result type
@@ -50,17 +52,18 @@ import org.jspecify.annotations.Nullable;
 final class HostedType<S extends StateMachine<C, R>, C, R> {
 
     /**
-     * The pipeline window of every group, which must never change. A move fills the window with empty slots, and each
-     * quiescent group keeps a ring of four times this size.
+     * The maximum number of slots in flight for each group. This value must never change. It has two costs: moving a
+     * replica fills this many slots with no-ops, and even an idle group keeps an in-memory buffer (the ring) of four
+     * times this many slots.
      */
     private static final int ALPHA = 32;
 
-    /** The number of snapshots of this type that are verified by a test restore after each start of the host. */
+    /** After each start of the host, this many snapshots of this group type are verified by a test restore. */
     private static final int VERIFIED_SNAPSHOTS = 16;
 
     /**
-     * The minimum interval between comparisons of replica digests. A group's interval is up to twice as long, so that
-     * the groups do not all compare at the same time.
+     * The minimum interval between comparisons of replica digests. Each group has its own interval, between this
+     * minimum and twice the minimum, so that the groups do not all compare at the same time.
      */
     private static final long COMPARE_MILLIS = 60_000;
 
@@ -187,8 +190,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Derives the group's bootstrap configuration from the catalog alone, so that it is the same on every host. The
-     * initial members have the catalog's cluster id in place of an address.
+     * Derives the group's bootstrap configuration from the catalog alone, so that the configuration is the same on
+     * every host. The catalog is the replicated list of all groups. In the configuration, the address field of each
+     * initial member holds the catalog's cluster id.
      */
     private BootstrapConfig founding(GroupEntry entry) {
         BootstrapConfig hosts = host.catalogNode().identity().founding();
@@ -209,7 +213,8 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     /**
      * Verifies a snapshot by restoring it into a new state machine. The check is skipped once enough snapshots have
      * shown that {@code restore} reads the output of {@code writeTo}. It is also skipped for a state machine with its
-     * own store, because this host needs no snapshot to recover it.
+     * own store, because such a state machine recovers from its store and needs no snapshot on this host.
+     *
      * @throws StorageException if the snapshot cannot be restored
      */
     void prove(String name, SnapshotStore.Reader snapshot) throws StorageException {

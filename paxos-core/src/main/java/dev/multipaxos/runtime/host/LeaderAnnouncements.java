@@ -11,13 +11,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The leadership claims that this host sends to one peer: the latest claim for each group, numbered in order of
- * creation. The peer acknowledges the number up to which it has all claims. This identifies lost claims exactly, and a
- * restarted peer receives all claims again. Owned by the loop.
+ * The leadership claims that this host sends to one peer. A claim announces that this host leads a group. Only the
+ * latest claim for each group is kept, and claims are numbered in order of creation. The peer acknowledges the highest
+ * number up to which it has received every claim. From that number, this host knows exactly which claims to resend. A
+ * peer that has restarted receives all claims again. Owned by the loop.
  */
 final class LeaderAnnouncements {
 
-    /** Keeps a heartbeat within the size of a short frame, because short frames are delivered in order. */
+    /**
+     * The maximum number of claims in one heartbeat. The limit keeps the heartbeat small enough for the transport to
+     * treat it as a short frame, and the transport delivers short frames in order.
+     */
     private static final int IN_A_BEAT_MAX = 256;
 
     private final TreeMap<Long, Claim> byNumber = new TreeMap<>();
@@ -57,7 +61,10 @@ final class LeaderAnnouncements {
         return new HostHeartbeat.Claims(from, sentUpTo, claims);
     }
 
-    /** Handles the peer's acknowledgement of the claims made since this host started. */
+    /**
+     * Handles the peer's acknowledgement. The acknowledgement refers to claims that this host has made since its latest
+     * start.
+     */
     void onHeard(HostHeartbeat.Heard heard) {
         while (!withdrawals.isEmpty() && withdrawals.first() <= heard.claims()) {
             Claim withdrawal = Objects.requireNonNull(byNumber.remove(withdrawals.pollFirst()));

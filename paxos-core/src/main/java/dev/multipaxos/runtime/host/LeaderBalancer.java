@@ -10,25 +10,34 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transfers the leadership of groups to hosts that have less load or are the preferred leader. It examines all groups
- * once a second. Owned by the loop.
+ * Transfers a group's leadership to a host that has less load, or to the group's preferred host. All groups are
+ * examined once a second. Owned by the loop.
  */
 final class LeaderBalancer {
 
     private static final int TRANSFERS_MAX = 100;
 
-    /** A host receives groups only while its load is below this fraction of the sender's, which prevents flapping. */
+    /**
+     * Leadership is transferred to another host only while that host's load is below this fraction of this host's load.
+     * The margin keeps leadership from moving back and forth.
+     */
     private static final double MARGIN = 0.8;
 
-    /** The number of election timeouts for which a host must have been reachable before it receives a group. */
+    /**
+     * The number of election timeouts for which a host must have been reachable before leadership is transferred to it.
+     */
     private static final int STEADY_ELECTIONS = 8;
 
-    /** The number of election timeouts for which a leader keeps its group, unless another leader is preferred. */
+    /**
+     * The number of election timeouts for which a leader stays in office before a transfer, unless another host is the
+     * group's preferred leader.
+     */
     private static final int STAY_ELECTIONS = 40;
 
     /**
-     * The number of consecutive checks that must find an imbalance. Peers' load reports are up to a second old, so load
-     * that reaches all hosts at the same time looks uneven at first.
+     * The number of consecutive checks that must find an imbalance before leadership is transferred. The load that
+     * peers report is up to a second old. If the load rises on all hosts at the same time, it therefore looks uneven at
+     * first.
      */
     private static final int UNEVEN_CHECKS = 3;
 
@@ -76,7 +85,7 @@ final class LeaderBalancer {
         }
     }
 
-    /** {@return the loads of the hosts that can be given groups} */
+    /** {@return the loads of the hosts that can take over the leadership of groups} */
     private Map<Integer, Long> eligibleHostLoads() {
         Map<Integer, Long> loads = new HashMap<>();
         for (int id : peers.inTouch()) {

@@ -3,10 +3,10 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.runtime.node.HostedNode;
 import dev.multipaxos.spi.StorageException;
 
-/** Schedules a node's jobs on the host's shared threads whenever they have work. */
+/** Schedules a node's jobs on the host's shared threads whenever the jobs have work. */
 final class NodeWork {
 
-    /** The time slice of one state machine. After it, the thread moves on to the next group. */
+    /** The time slice of one state machine. When the slice is used up, the thread moves on to the next group. */
     private static final long SHARE_NANOS = 1_000_000;
 
     private static final int TASKS_AT_ONCE = 16;
@@ -33,7 +33,7 @@ final class NodeWork {
         this.transfer = host.workerPools().transfer().task(pooledGroup, this::transfer);
     }
 
-    /** Schedules the work that a turn has produced. Only the loop may call this. */
+    /** Schedules the work that one iteration of the node's event loop has produced. Only the loop may call this. */
     void afterTurn(long nowNanos) {
         if (node.journal().hasWork()) {
             host.writers().add(node.journal());
@@ -47,7 +47,8 @@ final class NodeWork {
         if (node.reader().hasWork()) {
             catchUp.scheduleAfterPush();
         }
-        // A rebuilding node may have a snapshot that it failed to read earlier.
+        // A node that is rebuilding lost slots may have a local snapshot that it failed to read earlier. The transfer
+        // job tries to read that snapshot again.
         if (node.transfers().hasTasks()
                 || transferDueNanos <= nowNanos
                 || node.replica().isRebuilding()) {

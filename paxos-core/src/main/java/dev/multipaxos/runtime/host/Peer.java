@@ -38,7 +38,10 @@ final class Peer {
         return outgoingClaims;
     }
 
-    /** {@return the peer's last reported state, whose boot count is 0 if no heartbeat has arrived yet} */
+    /**
+     * {@return the state that the peer last reported} If no heartbeat has arrived yet, the state's boot count (the
+     * number of times the peer has started) is 0.
+     */
     HostHeartbeat.Sender lastStatus() {
         return lastStatus;
     }
@@ -93,7 +96,8 @@ final class Peer {
 
     /**
      * Handles a heartbeat.
-     * @param ownLife this host's boot count
+     *
+     * @param ownLife the number of times this host has started
      * @param patienceTicks the ticks until the peer times out
      * @param changed receives each new claim
      */

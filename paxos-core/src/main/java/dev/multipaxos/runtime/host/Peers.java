@@ -13,17 +13,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Exchanges heartbeats with the other hosts. One heartbeat per host and interval replaces the heartbeats of all idle
- * groups. Only liveness depends on this class. Owned by the loop, except for {@link #inTouch}.
+ * Exchanges heartbeats with the other hosts. In each interval, this host sends one heartbeat to each other host, so
+ * idle groups need not send their own heartbeats. This class affects only liveness, never safety. Owned by the loop,
+ * except for {@link #inTouch}.
  */
 final class Peers {
 
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
 
-    /** The maximum factor by which the timeout grows on a busy machine, as for a single node. */
+    /**
+     * The maximum factor by which the timeout for a peer's heartbeats grows on a busy machine. A standalone node uses
+     * the same factor.
+     */
     private static final int GROWTH_MAX = 8;
 
-    /** The number of ticks after which a grown timeout shrinks by one tick. */
+    /** A timeout that has grown shrinks by one tick each time this many ticks have passed. */
     private static final int REMEMBERED = 32;
 
     private static final int BEATS_AT_ONCE_MAX = 32;
@@ -53,12 +57,18 @@ final class Peers {
         return inTouch;
     }
 
-    /** {@return a counter that increases on every change that can affect whether groups stay quiescent} */
+    /**
+     * {@return a counter that increases on every change that can affect whether groups stay quiescent (idle, without
+     * ticks or messages)}
+     */
     long epoch() {
         return epoch;
     }
 
-    /** {@return the median round-trip time to the other hosts, in heartbeat intervals and at least 1} */
+    /**
+     * {@return the median round-trip time to the other hosts, measured in heartbeat intervals; the result is at least
+     * 1}
+     */
     int lagBeats() {
         long[] lags = inTouch.stream()
                 .mapToLong(id -> number - get(id).echoed() - 1)
@@ -116,7 +126,10 @@ final class Peers {
         }
     }
 
-    /** Sends a heartbeat, with any new claims, to every connected host. */
+    /**
+     * Sends a heartbeat to every connected host. The heartbeat carries any new claims, which announce the groups that
+     * this host leads.
+     */
     void beat(long load, boolean isAble) {
         if (isAble != wasAble) {
             wasAble = isAble;

@@ -2,10 +2,13 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.runtime.loop.NodeLog;
 
-/** A node that runs on a host's shared threads: a group or the catalog. Thread-safe. */
+/**
+ * A node that runs on a host's shared threads. The node belongs either to an application's group or to the catalog, the
+ * group that lists all other groups. Thread-safe.
+ */
 interface PooledGroup extends NodeLog.GroupLogContext {
 
-    /** Asks the loop to give the node a turn soon. */
+    /** Asks the host's event loop to process the node's pending input soon. */
     void requestTurn();
 
     /** Stops the node because one of its jobs threw an exception. */

@@ -14,10 +14,11 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a group's replica needs ticks and when it may be quiescent. The replica receives ticks only while work
- * is pending or data is missing. It learns that its leader is alive from the heartbeats of the leader's host. Only
- * liveness depends on this class: a claim is passed to the replica as a heartbeat that the leader could have sent, and
- * safety never depends on ticks. Owned by the loop.
+ * Decides when a group's replica needs timer ticks, and when it may be quiescent (get no ticks and send no messages).
+ * The replica receives ticks only while work is pending or data is missing. The heartbeats of the leader's host show
+ * that the leader is alive. They carry a claim, which announces that the host leads the group. This class affects only
+ * liveness, for two reasons. First, a claim reaches the replica as an ordinary heartbeat that the leader could have
+ * sent itself. Second, safety never depends on ticks. Owned by the loop.
  */
 final class Quiescence {
 
@@ -48,7 +49,10 @@ final class Quiescence {
         claim(true);
     }
 
-    /** Updates the node's view of which members are reachable, if that may have changed. Called before each turn. */
+    /**
+     * Updates the node's view of which members are reachable, if reachability may have changed. Called each time before
+     * the node processes its input.
+     */
     void meet() {
         if (metEpoch == peers.epoch()) {
             return;
@@ -75,7 +79,9 @@ final class Quiescence {
 
     /**
      * Notifies the other hosts if this host has gained or lost leadership.
-     * @param rests whether to announce the chosen prefix too, because no group heartbeat will carry it
+     *
+     * @param rests true if the group is becoming quiescent; the last chosen slot is then announced too, because the
+     *     group will send no heartbeat that reports it
      */
     void claim(boolean rests) {
         if (!replica.isLeader()) {
@@ -113,7 +119,10 @@ final class Quiescence {
                 && claim.chosenUpTo() <= replica.chosenUpTo();
     }
 
-    /** {@return whether ticks would have no effect until a message or claim arrives, or a host's state changes} */
+    /**
+     * {@return whether the replica can go without ticks} This is the case if ticks would have no effect until a message
+     * arrives, a claim arrives, or a host's state changes.
+     */
     boolean mayRest() {
         Claim heard = highestClaim(true);
         if (replica.isLeader()) {
@@ -123,7 +132,10 @@ final class Quiescence {
         return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard);
     }
 
-    /** Passes the hosts' knowledge of the leader to the replica, and returns whether ticks should follow. */
+    /**
+     * Informs the replica about its leader, based on the claims of the other hosts. Returns whether the replica should
+     * then receive ticks.
+     */
     boolean advise() {
         Claim heard = highestClaim(true);
         if (heard != null) {
@@ -141,7 +153,10 @@ final class Quiescence {
         return true;
     }
 
-    /** {@return the highest claim from the other members' hosts, among either the reachable or the unreachable ones} */
+    /**
+     * {@return the claim with the highest ballot from the other members' hosts} If {@code inTouch} is true, only
+     * reachable hosts are considered; otherwise only unreachable hosts are considered.
+     */
     private @Nullable Claim highestClaim(boolean inTouch) {
         Claim highest = null;
         for (Placement other : entry.placements()) {
@@ -158,9 +173,9 @@ final class Quiescence {
     }
 
     /**
-     * Checks whether an election could succeed. Hosts that can reach a leader would reject it, so one bad link does not
-     * wake any group. During a membership change the voters are not known here, so an election is assumed to be
-     * possible.
+     * Checks whether an election could succeed. Hosts that can still reach the leader would reject the election, so
+     * their votes are not counted. As a result, one broken network link does not wake any group. During a membership
+     * change this class does not know the voters, so an election is assumed to be possible.
      */
     private boolean canElect() {
         Register register = replica.register();
@@ -175,7 +190,9 @@ final class Quiescence {
                 unheard != null && mayLead ? Placement.hostOf(unheard.ballot().node()) : 0);
     }
 
-    /** {@return whether the reachable members form a quorum, excluding those that can reach host {@code without}} */
+    /**
+     * {@return whether the reachable members form a quorum, not counting members that can reach host {@code without}}
+     */
     private boolean hasQuorum(int without) {
         Configuration members = replica.register().members();
         long votes = 0;
@@ -193,7 +210,10 @@ final class Quiescence {
         return members.isPhase1Quorum(votes);
     }
 
-    /** Selects one live member to campaign immediately. The choice varies by group, which spreads the leaders. */
+    /**
+     * Returns whether this member is the one live member that should start an election immediately. The selected member
+     * varies by group, so that the leaders are spread across the hosts.
+     */
     private boolean isFirstCandidate() {
         int first = 0;
         long highest = Long.MIN_VALUE;

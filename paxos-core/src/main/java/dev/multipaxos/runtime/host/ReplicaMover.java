@@ -14,15 +14,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes a group's membership to match the catalog. The current leader does this without keeping any state. The id of
- * a change is the number of the newest placement, and these numbers only increase, so a leader with a stale catalog
+ * Changes a group's membership to match the catalog, which lists the group's placements (its replicas on the hosts).
+ * The group's current leader makes the change, and keeps no state for it. Placements have increasing numbers, and each
+ * membership change uses the number of the newest placement as its id. A leader with an outdated catalog therefore
  * cannot undo a later change.
  */
 final class ReplicaMover {
 
     private ReplicaMover() {}
 
-    /** {@return whether the group's log records that only the staying placements are still needed} */
+    /**
+     * {@return whether the group's log shows that the move is complete, so that the departing replicas are no longer
+     * needed}
+     */
     static boolean isDone(GroupEntry entry, Register register) {
         return register.isSettled() && lastChange(register) == entry.newest().number();
     }
@@ -33,8 +37,8 @@ final class ReplicaMover {
     }
 
     /**
-     * {@return the change that the leader should request; null if none is needed, or if a new member has not made
-     * contact yet or cannot participate}
+     * {@return the change that the leader should request, or null if no change is needed} The result is also null if a
+     * new member has not contacted the leader yet, or cannot participate.
      */
     static Input.@Nullable Change next(HostParts host, Peers peers, GroupEntry entry, Replica replica) {
         Register register = replica.register();

@@ -8,10 +8,12 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Schedules the periodic visits of groups. A group is awake from its last turn until a visit finds nothing to do, and
- * is visited once per heartbeat interval. The rate of groups that receive ticks is capped. When thousands are awake,
- * time passes more slowly for all of them, so that retries and elections do not add to the load that caused them. A
- * quiescent group is not tracked unless it has set an alarm. Owned by the loop.
+ * Schedules visits, which are the periodic checks that give a group its timer ticks. A group becomes awake when it
+ * processes input, and is then visited once per heartbeat interval. When a visit finds no work, the group becomes
+ * quiescent. Only a limited number of groups may receive ticks per millisecond. When thousands of groups are awake,
+ * each group therefore gets its ticks less often, and its timeouts take longer to expire. This keeps an overloaded host
+ * from adding to its own load with retries and elections. A quiescent group is not tracked unless it has set an alarm
+ * for a later visit. Owned by the loop.
  */
 final class TickScheduler {
 
@@ -24,7 +26,8 @@ final class TickScheduler {
         private long excusedUntil; // While isExcused is set, no visit is needed before this time.
         private boolean isExcused;
         private boolean isSummoned; // Whether the next visit must not be skipped.
-        private boolean isCalm; // Whether the group was calm after its last turn.
+        // Whether the group was calm (had only a few slots left to execute) after it last processed input.
+        private boolean isCalm;
         private long busySince;
         private long nanos; // The time at which the group was queued, or at which its alarm is due.
 
@@ -41,7 +44,8 @@ final class TickScheduler {
     private static final int TICKED_IN_A_MILLISECOND = 20;
 
     /**
-     * The maximum number of consecutive visits skipped for a group that keeps choosing values without becoming calm.
+     * Visits are skipped while a group keeps choosing values. If the group does not become calm, at most this many
+     * consecutive visits are skipped.
      */
     private static final int BUSY_VISITS = 8;
 
@@ -85,8 +89,10 @@ final class TickScheduler {
     }
 
     /**
-     * Records a group's turn. A group whose log has grown needs no ticks for now.
-     * @param hasGrown whether the group voted or learned a chosen value
+     * Records that a group has processed its input. A group whose log has grown is making progress, so it needs no
+     * ticks for now.
+     *
+     * @param hasGrown whether the group has cast a vote or has learned that a value is chosen
      * @param calmNanos how long the group can safely go without a visit; 0 if it is not calm
      */
     void turned(Place place, boolean hasGrown, long calmNanos) {
@@ -149,7 +155,9 @@ final class TickScheduler {
     }
 
     /**
-     * Handles a tick by visiting groups from both queues, for at most half a tick.
+     * Handles a tick by visiting groups from the urgent queue and the regular queue. The visits may take at most half
+     * of a tick interval.
+     *
      * @param interval the time between two visits of a group
      */
     void turn(long now, long interval) {

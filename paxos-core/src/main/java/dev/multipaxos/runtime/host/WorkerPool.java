@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WorkerPool implements Job {
 
-    /** The work of one group. It runs on one thread at a time, but not always on the same one. */
+    /** The work of one group. A task runs on only one thread at a time, but may run on a different thread each time. */
     final class Task {
         private final PooledGroup group;
         private final Work work;
@@ -49,7 +49,8 @@ public final class WorkerPool implements Job {
                 group.failed(thrown);
             } finally {
                 NodeLog.setLogContext(null);
-                Thread.interrupted(); // A leftover interrupt would close the next file channel.
+                // If the interrupt flag stayed set, this thread's next file I/O would close the file channel.
+                Thread.interrupted();
             }
             if (runRequests.addAndGet(-served) > 0) {
                 add(this);

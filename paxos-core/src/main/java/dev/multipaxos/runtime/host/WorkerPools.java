@@ -12,11 +12,13 @@ import java.util.function.Consumer;
  * The worker pools that a host's groups share.
  *
  * @param apply opens groups and runs their state machines
- * @param catalog runs the catalog's state machine, so that a hung application state machine cannot delay it
+ * @param catalog runs the state machine of the catalog (the list of all groups); this separate pool keeps a hung
+ *     application state machine from delaying the catalog
  * @param check decodes commands before they enter a log
  * @param catchUp reads the journal for lagging members
  * @param transfer sends and fetches snapshots
- * @param smallSnapshots writes the snapshots of groups without files, so that they do not wait for a large one
+ * @param smallSnapshots writes the snapshots that are small enough to be stored in the journal instead of a file; this
+ *     separate pool keeps them from waiting for a large snapshot
  * @param largeSnapshots writes the other snapshots
  */
 record WorkerPools(
@@ -29,8 +31,9 @@ record WorkerPools(
         WorkerPool largeSnapshots) {
 
     /**
-     * Creates the pools. If no state machine has a store, a hung state machine can access the storage only while it is
-     * being opened or restored.
+     * Creates the pools. If no state machine has its own store, an apply thread can access the data directory only
+     * while it opens a group or restores a snapshot. A thread that hangs anywhere else therefore does not keep the data
+     * directory from being released.
      */
     WorkerPools(boolean hasStores) {
         this(

@@ -5,7 +5,7 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 
-/** Reports corruption found by the storage to the event loop. Thread-safe. */
+/** Notifies the event loop when the storage finds corruption. Thread-safe. */
 public final class CorruptionReporter implements DurableStorage.DamageListener {
 
     /** The journal is corrupt below position {@code upTo}. */

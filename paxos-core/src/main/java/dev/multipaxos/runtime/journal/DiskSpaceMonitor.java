@@ -21,6 +21,7 @@ public final class DiskSpaceMonitor {
 
     /**
      * Polls the free space, and logs once when its level changes.
+     *
      * @return whether the level changed
      */
     public boolean hasChanged() {
@@ -67,7 +68,7 @@ public final class DiskSpaceMonitor {
         return space.isFull();
     }
 
-    /** {@return a human-readable description of the shortage; empty if values can be accepted} */
+    /** {@return a human-readable description of the lack of disk space; empty if values can be accepted} */
     public String problem() {
         return isShort()
                 ? "the disk of node " + node + " is nearly full, " + space.usableBytes() + " bytes are left" + reason()

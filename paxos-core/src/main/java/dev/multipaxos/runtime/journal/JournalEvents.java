@@ -7,10 +7,10 @@ import dev.multipaxos.wire.stored.RuntimeRecord;
 /** Journal events, handled on the event loop's thread. */
 public interface JournalEvents {
 
-    /** Reports that a runtime record has become durable. */
+    /** Reports that a runtime record (a journal record that is not part of the protocol) has become durable. */
     void onNoted(RuntimeRecord record);
 
-    /** Reports that the storage has durably recorded its refusal. */
+    /** Reports that the storage has durably recorded why it must not participate in the cluster again. */
     void onRefusalKept(StorageRefused refused);
 
     /** Reports the values that were read for a lagging member. */

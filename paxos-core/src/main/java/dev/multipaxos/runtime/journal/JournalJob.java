@@ -21,12 +21,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Drives the journal writes. Tasks from the event loop are queued here and passed to the {@link JournalWriter} in one
- * batch. They normally run on a dedicated thread, so that the loop continues during an fsync. If the loop has no other
- * work and the disk has been fast, they run on the loop, which saves two thread handoffs ({@code docs/decisions/0028}).
+ * batch. The tasks normally run on a dedicated journal thread, so that the loop continues during an fsync. If the loop
+ * has no other work and the disk has been fast, the tasks run on the loop instead. This saves two thread handoffs
+ * ({@code docs/decisions/0028}).
  *
- * <p>The thread that writes the journal must hold {@code writeLock}. When the loop writes, the records are durable and
- * the driver has been notified by the time {@link #sync(long)} returns. A failure ends the journal thread and so stops
- * the node; no further record becomes durable.
+ * <p>The thread that writes the journal must hold {@code writeLock}. When the loop writes, {@link #sync(long)} returns
+ * only after the records are durable and the {@link Driver} has been notified. A failure ends the journal thread and so
+ * stops the node; no further record becomes durable.
  */
 public final class JournalJob implements Job, Driver.Journal {
 
@@ -43,21 +44,24 @@ public final class JournalJob implements Job, Driver.Journal {
     /** The callbacks to the event loop. */
     public interface Context {
 
-        /** {@return whether no work is in flight apart from that of the current turn} */
+        /**
+         * {@return whether no work is in flight apart from the work of the current turn (iteration) of the event loop}
+         */
         boolean isCalm();
 
         /** Passes this turn's work to the other threads, so that they continue while the loop waits for the disk. */
         void handOver();
 
         /**
-         * Reports that records written on the loop have become durable.
+         * Reports that the records that the loop wrote itself have become durable.
+         *
          * @param ticket how many records are durable
          */
         void durable(long ticket);
 
         /**
-         * Expires overdue calls while the loop is blocked on the disk. Called on the journal thread, or on the loop
-         * while it waits for the journal thread.
+         * Expires overdue calls while the loop is blocked on the disk. Called by the journal thread, or by the loop
+         * while the loop waits for the journal thread.
          */
         void expireCalls();
     }
@@ -68,8 +72,8 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /**
-     * The interval at which the journal thread checks for writes. If there were none, it notifies the storage that it
-     * is idle.
+     * The interval at which the journal thread checks for writes. If there were no writes, the thread notifies the
+     * storage that the journal is idle.
      */
     private static final long POLL_MILLIS = 50;
 
@@ -77,8 +81,8 @@ public final class JournalJob implements Job, Driver.Journal {
     private static final int POLLS_PER_SPACE_CHECK = 20;
 
     /**
-     * The maximum backlog that the loop writes itself, unless it always writes. Copying and syncing more takes too
-     * long.
+     * The largest backlog that the loop writes itself. A larger backlog takes too long to copy and sync. The limit does
+     * not apply with {@link OnLoop#ALWAYS}.
      */
     private static final long CALM_BYTES_MAX = 64 << 10;
 
@@ -113,11 +117,12 @@ public final class JournalJob implements Job, Driver.Journal {
 
     /**
      * Creates the job.
+     *
      * @param wake wakes the loop when the journal thread has made more records durable
-     * @param onLoop when the loop writes the journal itself
+     * @param onLoop determines when the loop writes the journal itself
      * @param context the callbacks to the loop
      * @param pace tracks the disk's fsync latency
-     * @param meters record the duration of each fsync
+     * @param meters the metrics that record the duration of each fsync
      */
     public JournalJob(
             JournalWriter writer, Runnable wake, OnLoop onLoop, Context context, SyncLatency pace, Meters meters) {
@@ -162,8 +167,9 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /**
-     * Appends a runtime record after all earlier records. {@link JournalEvents#onNoted} is reported when the record is
-     * durable, which may take a while because no sync is requested.
+     * Appends a runtime record (a record that is not part of the protocol) after all earlier records. {@link
+     * JournalEvents#onNoted} is called when the record is durable. That may take a while, because this method requests
+     * no sync.
      */
     public void note(RuntimeRecord record, Ballot promised) {
         addSlowTask(() -> writer.note(record, promised));
@@ -177,7 +183,9 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /**
-     * Truncates the journal up to a slot, like {@link DurableStorage#trim}, after all records that were queued earlier.
+     * Truncates the journal up to a slot, like {@link DurableStorage#trim}. The truncation runs after all previously
+     * queued records have been written.
+     *
      * @param keepBytes how much of the journal is retained for lagging members
      * @param below a durable journal position; the part below it is corrupt, and need not be retained for lagging
      *     members
@@ -186,7 +194,7 @@ public final class JournalJob implements Job, Driver.Journal {
         addSlowTask(() -> writer.trim(upTo, keepBytes, below));
     }
 
-    /** Continues the journal under the current key, as {@link DurableStorage#rollJournal} does. */
+    /** Switches the journal to the current encryption key, as {@link DurableStorage#rollJournal} does. */
     public void roll() {
         addSlowTask(writer::roll);
     }
@@ -197,8 +205,9 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /**
-     * Records in the storage why the other members permanently refuse it, so that later starts do not retry. {@link
-     * JournalEvents#onRefusalKept} is reported afterwards. A storage that cannot record this is simply refused again.
+     * Records in the storage why the other members permanently refuse this data directory, so that the node does not
+     * try again at later starts. {@link JournalEvents#onRefusalKept} is called afterwards. If the storage cannot record
+     * the reason, the members simply refuse the directory again.
      */
     public void refuse(StorageRefused refused) {
         addSlowTask(() -> writer.refuse(refused));
@@ -315,7 +324,8 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /**
-     * Acquires the write lock. While the loop is blocked on the disk, only the thread that waits here can expire calls.
+     * Acquires the write lock. Also expires overdue calls while it waits, because no other thread can expire them while
+     * the loop is blocked on the disk.
      */
     private void acquireWriteLock() {
         boolean has = false;
@@ -361,7 +371,9 @@ public final class JournalJob implements Job, Driver.Journal {
         wakeLoopIf(force());
     }
 
-    /** Syncs all records and notifies the storage that it is idle. Called repeatedly while there are no writes. */
+    /**
+     * Syncs all records and notifies the storage that the journal is idle. Called repeatedly while there are no writes.
+     */
     public void idle() throws StorageException {
         writingSinceNanos = pace.now() | 1;
         wakeLoopIf(writer.syncAll());

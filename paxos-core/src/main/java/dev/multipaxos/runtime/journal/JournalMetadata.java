@@ -17,24 +17,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Journal state that belongs to no slot, and must therefore be appended again before the segments that contain it are
- * deleted. It consists of the promise, the recorded end of the chosen prefix, the last installed snapshot, the pinned
- * peer storages, whether this storage is confirmed, and the maximum duration of granted leases. Owned by the thread
- * that reads or writes the journal.
+ * deleted. This state consists of the promise, the recorded end of the chosen prefix, the slot of the last installed
+ * snapshot, the recorded storage ids of the peers, the confirmation of this node's storage id by the other initial
+ * members, and the maximum duration of granted leases. Owned by the thread that reads or writes the journal.
  */
 public final class JournalMetadata {
 
     private Ballot promised = Ballot.ZERO;
     private long chosenUpTo;
     private long installed;
-    // The pinned peers of every cluster that this storage was bootstrapped into.
+    // The recorded storage ids of the peers, for every cluster that was bootstrapped with this data directory.
     private final Map<Peer, PeerStorageRecord> pinned = new TreeMap<>();
     private @Nullable BootstrapConfirmedRecord bootstrapConfirmedRecord;
     private long leaseNanosMax;
     private @Nullable Contacts contacts;
 
     /**
-     * A member of a cluster. The cluster is 0 for records that do not name one, which were written before the storage
-     * was bootstrapped again.
+     * A member of a cluster. The cluster is 0 for records that specify no cluster. Such records were written before the
+     * storage was bootstrapped again.
      */
     private record Peer(long cluster, int node) implements Comparable<Peer> {
         @Override
@@ -48,7 +48,8 @@ public final class JournalMetadata {
         if (record instanceof Record.Promised promise) {
             promised = promised.max(promise.ballot());
         } else if (record instanceof Record.Accepted vote) {
-            promised = promised.max(vote.ballot()); // a vote implies a promise, and may be truncated with its slot
+            // a vote implies a promise, which must be kept even if the vote is truncated with its slot
+            promised = promised.max(vote.ballot());
         } else if (record instanceof Record.ChosenUpTo prefix) {
             chosenUpTo = Math.max(chosenUpTo, prefix.slot());
         } else if (record instanceof Record.Installed snapshot) {
@@ -63,7 +64,7 @@ public final class JournalMetadata {
             PeerStorageRecord latest =
                     peer.carrying(null).atLeast(unnamed).atLeast(pinned.get(new Peer(peer.cluster(), peer.node())));
             if (unnamed != null && unnamed.storageId() == peer.storageId()) {
-                pinned.remove(new Peer(0, peer.node())); // superseded by the record that names the cluster
+                pinned.remove(new Peer(0, peer.node())); // superseded by the record that specifies the cluster
             }
             pinned.put(new Peer(peer.cluster(), peer.node()), latest);
         } else if (record instanceof BootstrapConfirmedRecord confirmation) {
@@ -85,14 +86,17 @@ public final class JournalMetadata {
         return promised.equals(Ballot.ZERO) ? null : new Record.Promised(promised);
     }
 
-    /** {@return the chosen-prefix mark to append again; null if there is none} */
+    /**
+     * {@return the record that marks the end of the chosen prefix; null if there is none} The caller appends this
+     * record again.
+     */
     Record.@Nullable ChosenUpTo mark() {
         return chosenUpTo == 0 ? null : new Record.ChosenUpTo(chosenUpTo);
     }
 
     /**
-     * {@return the record of the last snapshot received from a member, to append again before the mark; null if there
-     * is none}
+     * {@return the record of the last snapshot received from a member; null if there is none} The caller appends this
+     * record again, before the record that marks the end of the chosen prefix.
      */
     Record.@Nullable Installed snapshot() {
         return installed == 0 ? null : new Record.Installed(installed);
@@ -108,7 +112,7 @@ public final class JournalMetadata {
         return slot <= Math.max(chosenUpTo, installed);
     }
 
-    /** {@return the pinned peer storages, each with its cluster} */
+    /** {@return the recorded storage ids of the peers, each with its cluster id} */
     public Collection<PeerStorageRecord> pinned() {
         return pinned.values();
     }
@@ -125,7 +129,9 @@ public final class JournalMetadata {
         return leaseNanosMax;
     }
 
-    /** {@return the last recorded member addresses; empty while the members are the initial members} */
+    /**
+     * {@return the last recorded member addresses; empty as long as the cluster still consists of its initial members}
+     */
     public List<Contact> contacts() {
         return contacts == null ? List.of() : contacts.contacts();
     }

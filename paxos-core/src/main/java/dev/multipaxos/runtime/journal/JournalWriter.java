@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the journal with group commit: it appends records, syncs them with one fsync if a sync was requested, and
- * publishes how many are durable. Before a part of the journal is deleted, it appends the state that belongs to no slot
- * again.
+ * publishes how many records are durable. Before a part of the journal is deleted, the writer appends a new copy of the
+ * state that belongs to no slot, such as the promise.
  *
  * <p>A {@link JournalJob} drives the writer. The job calls the writing methods one at a time, with a happens-before
  * edge between the calls, and calls none of them after a failure. Any thread may read the published values.
@@ -46,7 +46,7 @@ public final class JournalWriter {
         }
     }
 
-    /** Reports that the storage has durably recorded its refusal. */
+    /** Reports that the storage has durably recorded why it must not participate in the cluster again. */
     record RefusalKept(StorageRefused refused) implements LoopEvent<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {
@@ -65,17 +65,19 @@ public final class JournalWriter {
     private volatile DiskSpace space;
     private volatile long vouchedUpTo;
 
-    private long appended; // the number of protocol records; tickets count only these
+    private long appended; // the number of appended protocol records; a ticket is a count of these records only
     private boolean syncRequested; // a sync was requested
     private boolean unsynced;
     private final List<RuntimeRecord> notes = new ArrayList<>(); // appended, not durable yet
     private @Nullable Trim trim; // pending until the records that were appended again for it are durable
     private long restatedFrom;
     private long
-            oldKeysEnd; // below this position the journal is under old keys, and Retention.keepBytes does not apply
+            // below this position the journal uses old encryption keys, and Retention.keepBytes does not apply
+            oldKeysEnd;
 
     /**
      * Creates a writer that appends after the replayed records.
+     *
      * @param journalMetadata the journal state that belongs to no slot
      * @param mailbox is notified when a runtime record is durable, and when the disk space level changes
      */
@@ -96,7 +98,7 @@ public final class JournalWriter {
 
     // ---- published state
 
-    /** {@return the number of durable records, counted from the start} Any thread may call this. */
+    /** {@return the number of protocol records that this writer has made durable} Any thread may call this. */
     public long durable() {
         return durable;
     }
@@ -119,8 +121,8 @@ public final class JournalWriter {
     }
 
     /**
-     * {@return the slot up to which the durable journal records all slots as chosen} A restart recovers at least this
-     * far. Any thread may call this.
+     * {@return the slot up to which the durable journal records all slots as chosen} After a restart, the node recovers
+     * at least the slots up to this slot. Any thread may call this.
      */
     public long vouchedUpTo() {
         return vouchedUpTo;
@@ -179,9 +181,9 @@ public final class JournalWriter {
     }
 
     /**
-     * Appends the state that belongs to no slot again, and truncates the journal after the next sync has made it
-     * durable. Earlier records of that state may lie in the part that is deleted. The new records lie above {@code
-     * restatedFrom}, as do all records that were appended but are not durable yet.
+     * Appends a new copy of the state that belongs to no slot, because the earlier records of that state may lie in the
+     * part that is deleted. The journal is truncated after the next sync has made the copy durable. The new records lie
+     * above {@code restatedFrom}, as do all records that were appended but are not durable yet.
      */
     void trim(long upTo, long keepBytes, long below) throws StorageException {
         if (trim == null) {
@@ -199,12 +201,14 @@ public final class JournalWriter {
         syncRequested = true;
     }
 
-    /** Continues the journal under the current key, and lets later trims remove all segments that use other keys. */
+    /**
+     * Switches the journal to the current encryption key, and lets later trims remove all segments that use other keys.
+     */
     void roll() throws StorageException {
         oldKeysEnd = storage.rollJournal();
     }
 
-    /** Appends a record that is not counted in tickets. */
+    /** Appends a record without counting it in {@link #durable()}. */
     private void restate(@Nullable Record record) throws StorageException {
         if (record != null) {
             records.append(record, journalMetadata.promised());
@@ -219,6 +223,7 @@ public final class JournalWriter {
 
     /**
      * Makes the appended records durable if a sync was requested, and publishes the progress.
+     *
      * @return whether a sync was requested
      */
     boolean sync() throws StorageException {
@@ -251,7 +256,8 @@ public final class JournalWriter {
     }
 
     /**
-     * Notifies the storage that it is idle. Called after {@link #syncAll}, and repeatedly while there are no writes.
+     * Notifies the storage that the journal is idle. Called after {@link #syncAll}, and repeatedly while there are no
+     * writes.
      */
     void idle() throws StorageException {
         storage.idle();

@@ -21,9 +21,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves lagging members by reading chosen values that are no longer in memory from the journal. Slots that were
- * truncated or lost to corruption are never served from the journal and are left to {@link Transfers}. The queue is
- * short. Requests are dropped when it is full, and the member retries.
+ * Reads chosen values from the journal when a lagging member needs values that are no longer in memory. Slots that were
+ * truncated or lost to corruption are never served from the journal; {@link Transfers} sends a snapshot for them
+ * instead. The request queue is short. When the queue is full, a new request is dropped, and the member retries.
  */
 public final class LogReader implements Job {
 
@@ -36,7 +36,10 @@ public final class LogReader implements Job {
         void onServed(int to, long fromSlot);
     }
 
-    /** A request from a peer, or from an operator if {@code copy} is set to receive the result. */
+    /**
+     * A read request. If {@code copy} is null, the request comes from a peer. Otherwise it comes from an operator, and
+     * {@code copy} receives the result.
+     */
     private record Wanted(
             int to,
             long fromSlot,
@@ -53,7 +56,8 @@ public final class LogReader implements Job {
     }
 
     /**
-     * Collects the last record of each chosen slot, which holds the chosen value unless a record of that slot was lost.
+     * Collects the last record of each chosen slot. That record holds the chosen value, unless a record of the slot was
+     * lost.
      */
     private static final class Latest implements DurableStorage.RecordVisitor {
         private final Map<Long, Value> values = new TreeMap<>();
@@ -103,6 +107,7 @@ public final class LogReader implements Job {
 
     /**
      * Creates a reader.
+     *
      * @param lost the slots with lost records; the surviving records of these slots may have been superseded
      * @param silentUpTo see {@link #installed}
      */
@@ -128,6 +133,7 @@ public final class LogReader implements Job {
 
     /**
      * Queues a read of chosen values for a non-member, or drops the request. Any thread.
+     *
      * @param copy receives the values from {@code fromSlot} on, or an empty list if the journal does not reach back
      *     that far; called on this job's thread
      * @return false if the request was dropped
@@ -148,8 +154,8 @@ public final class LogReader implements Job {
     }
 
     /**
-     * Stops serving the slots covered by an installed snapshot, because the journal may hold votes for them that were
-     * never chosen. Must be called before any of these slots is requested. Any thread.
+     * Stops serving the slots covered by an installed snapshot, because the journal may hold votes in those slots for
+     * values that were never chosen. Must be called before any of these slots is requested. Any thread.
      */
     public void installed(long slot) {
         silentUpTo = Math.max(silentUpTo, slot);

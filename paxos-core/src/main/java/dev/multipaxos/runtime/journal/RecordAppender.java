@@ -16,7 +16,8 @@ public record RecordAppender(DurableStorage storage, int group) {
 
     /**
      * Appends a protocol record.
-     * @param promised the highest promised ballot, including this record
+     *
+     * @param promised the highest promised ballot, including any promise that this record makes
      * @throws StorageException if the write failed
      */
     public void append(Record record, Ballot promised) throws StorageException {
@@ -31,6 +32,7 @@ public record RecordAppender(DurableStorage storage, int group) {
 
     /**
      * Appends a runtime record, which belongs to no slot.
+     *
      * @param promised the highest promised ballot
      * @throws StorageException if the write failed
      */

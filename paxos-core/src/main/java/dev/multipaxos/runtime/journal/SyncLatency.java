@@ -18,7 +18,7 @@ public final class SyncLatency {
     /** The approximate number of fsyncs in the moving average. */
     private static final int FORCES = 16;
 
-    /** How long a disk counts as slow after it has hung, because it may hang again. */
+    /** How long a disk counts as slow after it has hung. A disk that has hung once may hang again. */
     private static final long CAUTION_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /** Above this many bytes per second, even a fast disk may stall at any time. */
@@ -38,6 +38,7 @@ public final class SyncLatency {
 
     /**
      * Creates a tracker that assumes a slow disk until measurements show otherwise.
+     *
      * @param hangNanos the fsync latency that counts as a hang
      */
     public SyncLatency(TimeSource time, long hangNanos) {

@@ -39,8 +39,9 @@ public final class AdmissionControl {
             PeerDiskStatus.Parts disks) {}
 
     /**
-     * The number of election timeouts after which a write counts as hung. A leader can continue without its own disk
-     * while the other members choose values, but its memory is limited.
+     * The number of election timeouts after which a write counts as hung. A leader can continue without its own disk as
+     * long as the votes of the other members suffice to choose values. However, its unwritten records accumulate in
+     * memory, which is limited.
      */
     private static final int HANG_ELECTIONS = 8;
 
@@ -72,7 +73,10 @@ public final class AdmissionControl {
         this.backlogBytesMax = settings.limits().inFlightBytes() * 2;
     }
 
-    /** {@return whether a backlog or a lack of disk space forbids this node to accept more values, local or remote} */
+    /**
+     * {@return whether a backlog or a lack of disk space prevents this node from accepting more values} This applies
+     * both to its own values and to values from other nodes.
+     */
     public boolean isBehind() {
         return room.isShort()
                 || parts.storage().backlogBytes() > backlogBytesMax
@@ -101,9 +105,10 @@ public final class AdmissionControl {
 
     /**
      * Checks the disk and decides whether this node may lead. A witness never leads. A node with a nearly full disk
-     * leads only if no other node can, and rejects its unsent commands: other nodes could execute them, but this node
-     * would learn the results only after space is freed. A leader with a hung disk transfers leadership if another
-     * member can take over. If all disks are slow, the leader stays for as long as it can accept values.
+     * leads only if no other node can. Such a node also rejects the commands that it has not sent yet. Other nodes
+     * could execute those commands, but this node would learn the results only after space is freed. A leader with a
+     * hung disk transfers leadership if another member can take over. If all disks are slow, the leader stays for as
+     * long as it can accept values.
      */
     public void notice() {
         boolean hasChanged = room.hasChanged();
@@ -129,7 +134,10 @@ public final class AdmissionControl {
         parts.listener().diskSpaceChanged(room.space());
     }
 
-    /** A leader that should step down first tries one transfer, which spares the cluster an election timeout. */
+    /**
+     * Before a leader steps down, it makes one attempt to transfer leadership. If the transfer succeeds, the cluster
+     * need not wait for an election timeout.
+     */
     private void handOver(boolean shallLeave) {
         if (shallLeave && !leaving && leadership.isLeading()) {
             leaving = true;

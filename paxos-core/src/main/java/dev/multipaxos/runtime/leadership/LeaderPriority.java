@@ -7,8 +7,9 @@ import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.wire.Contact;
 
 /**
- * Requests a leadership transfer to this node if its priority is higher than the leader's and it has been able to lead
- * for some time. The node makes the request itself because only it knows whether it can lead. Owned by the event loop.
+ * Asks the leader to transfer leadership to this node. This node asks if it has a higher priority than the leader and
+ * has been able to lead for some time. The request comes from this node because no other node knows whether this node
+ * can lead. Owned by the event loop.
  */
 public final class LeaderPriority {
 
@@ -18,7 +19,7 @@ public final class LeaderPriority {
     /** The node must have been able to lead for this many election timeouts before it asks. */
     private static final int ELECTIONS = 8;
 
-    /** The wait doubles after each unsuccessful request, up to this multiple of the first. */
+    /** The wait doubles after each unsuccessful request, up to this multiple of the initial wait. */
     private static final int FACTOR_MAX = 16;
 
     private final int self;

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Tracks the leader that this node knows of, routes local commands to it, and notifies pending operations when the
- * leader changes. Owned by the event loop.
+ * Tracks the leader that this node knows of, routes local commands to that leader, and notifies pending operations when
+ * the leader changes. Owned by the event loop.
  */
 public final class Leadership implements PendingProposals.Target {
 
@@ -117,7 +117,7 @@ public final class Leadership implements PendingProposals.Target {
                     "node {}: node {} leads{}, chosen up to slot {}",
                     self,
                     leader,
-                    // otherwise the ballot is an earlier leader's
+                    // log the ballot only if it belongs to this leader, and not to an earlier leader
                     ballot.node() == leader ? " at ballot " + ballot : "",
                     replica.chosenUpTo());
         }
@@ -165,7 +165,7 @@ public final class Leadership implements PendingProposals.Target {
             parts.batcher().add(command, call);
         } else if (call == null || forwardedProposals.add(call)) {
             parts.forwarder().add(command, call, leader, clock.nowNanos());
-        } else { // treat the command as dropped long ago, so that the next sweep resends it
+        } else { // treat the command as dropped long ago, so that the next periodic retry resends it
             call.notForwarded(clock.nowNanos() - LONG_NANOS);
         }
     }

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles leadership transfer requests from the local application and, on the leader, from other members. Owned by the
- * event loop.
+ * Handles requests to transfer leadership. Every node handles the requests of its local application, and the leader
+ * also handles the requests of other members. Owned by the event loop.
  */
 public final class LeadershipTransfers {
 
@@ -44,7 +44,10 @@ public final class LeadershipTransfers {
         }
     }
 
-    /** A member that requested a transfer. It is notified only of failure; on success it sees the new leader. */
+    /**
+     * A member that requested a transfer. The member is notified only if the transfer fails. If the transfer succeeds,
+     * the member sees that there is a new leader.
+     */
     private record TransferRequester(int node, int to) {}
 
     private final int self;
@@ -65,7 +68,10 @@ public final class LeadershipTransfers {
         localRequests.add(new LocalTransferRequest(call));
     }
 
-    /** Handles another member's request. A non-leader ignores it, since the requester will learn of the leader. */
+    /**
+     * Handles another member's request. A node that is not the leader ignores the request, because the requester will
+     * learn which node leads.
+     */
     public void onHandOver(int from, ControlMessage.HandOver wanted) {
         if (replica.isLeader()) {
             String problem = begin(wanted.to());
@@ -82,7 +88,7 @@ public final class LeadershipTransfers {
         return canTakeOver(leader) && parts.outbox().send(leader, new ControlMessage.HandOver(self));
     }
 
-    /** Transfers this node's leadership to the most up-to-date member that can take over, if any. */
+    /** Transfers this node's leadership to the most up-to-date member that can take over, if there is such a member. */
     void leave(List<Integer> full) {
         List<Integer> cannot = new ArrayList<>(unable());
         cannot.addAll(full);
@@ -100,7 +106,9 @@ public final class LeadershipTransfers {
         }
     }
 
-    /** Checks the progress of all requests. Called once per turn, before the lease is published. */
+    /**
+     * Checks the progress of all requests. Called once per iteration of the event loop, before the lease is published.
+     */
     public void notice() {
         if (!requesters.isEmpty() && !replica.isHandingOver()) {
             for (TransferRequester transferRequester : requesters) {
@@ -140,7 +148,10 @@ public final class LeadershipTransfers {
         }
     }
 
-    /** {@return why the transfer failed} The target may have seemed reachable when the transfer began. */
+    /**
+     * {@return why the transfer failed} The target is checked again here, because it may only have seemed reachable
+     * when the transfer began.
+     */
     private String failureReason(int to) {
         List<Integer> unable = unable();
         return unable.contains(to)
@@ -179,7 +190,7 @@ public final class LeadershipTransfers {
         if (!canTakeOver(leader)) {
             return "the leader, node " + leader + ", cannot be reached or runs an earlier version of the library";
         }
-        // If the request cannot be sent, it is retried in the next turn.
+        // If the request cannot be sent, it is retried in the next iteration of the event loop.
         localTransferRequest.asked =
                 parts.outbox().send(leader, new ControlMessage.HandOver(localTransferRequest.call.to()));
         return null;

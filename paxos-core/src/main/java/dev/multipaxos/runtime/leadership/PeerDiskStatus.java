@@ -11,9 +11,9 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * Tracks the nodes that report a full disk. A membership change does not count on them, because otherwise a node that
- * has stored nothing could replace a healthy member. Messages may be lost, so a report is repeated periodically and
- * expires when the repetitions stop. Owned by the event loop.
+ * Tracks the nodes that report a full disk. A membership change does not count these nodes as available. Otherwise a
+ * node that has stored nothing could replace a healthy member. Messages may be lost, so a report is repeated
+ * periodically and expires when the repetitions stop. Owned by the event loop.
  */
 public final class PeerDiskStatus {
 
@@ -49,7 +49,7 @@ public final class PeerDiskStatus {
         }
     }
 
-    /** Repeats this node's report and expires those of other nodes. Called periodically. */
+    /** Repeats this node's report, and discards the expired reports of other nodes. Called periodically. */
     public void sweep() {
         if (!own.isEmpty() && clock.nowNanos() - lastSentNanos >= repeatNanos) {
             sendToAll();
@@ -61,7 +61,8 @@ public final class PeerDiskStatus {
 
     private void sendToAll() {
         lastSentNanos = clock.nowNanos();
-        onReport(self, new ControlMessage.DiskFull(own)); // a leader applies the same rule to itself
+        // a leader treats its own full disk like the full disk of any other node
+        onReport(self, new ControlMessage.DiskFull(own));
         parts.connected().get().forEach(this::sendTo);
     }
 

@@ -1,7 +1,9 @@
 package dev.multipaxos.runtime.loop;
 
 /**
- * An event that carries an encoded frame for a client. The frame stays in the mailbox until the loop drains it.
+ * An event that carries an encoded frame for a client. The frame stays in the mailbox until the event loop drains the
+ * mailbox.
+ *
  * @param <L> the loop interface that handles the event
  */
 public interface Answer<L> extends LoopEvent<L> {

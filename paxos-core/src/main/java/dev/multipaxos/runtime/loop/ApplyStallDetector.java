@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.loop;
 import java.time.Duration;
 
 /**
- * Measures how long the state machine has completed no command while commands are waiting. Owned by the event loop,
- * which polls it periodically.
+ * Measures how long the state machine has been stalled. The state machine is stalled if commands are waiting and it
+ * completes none of them. Owned by the event loop, which polls this detector periodically.
  */
 public final class ApplyStallDetector {
 

@@ -5,8 +5,9 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * A batching queue from the event loop to another thread. The loop adds items with {@link #add} during a turn and
- * publishes them with one {@link #push}. The consumer takes all items in one batch.
+ * A batching queue from the event loop to another thread. The loop adds items with {@link #add} during one iteration
+ * and publishes them with one {@link #push}. The consumer takes all items in one batch.
+ *
  * @param <T> the item type
  */
 public final class BatchQueue<T> {
@@ -36,7 +37,7 @@ public final class BatchQueue<T> {
         isUrgent = true;
     }
 
-    /** Publishes the added items if any is urgent. Loop only. */
+    /** Publishes all added items if at least one of them is urgent. Loop only. */
     public void push() {
         boolean isDue = isUrgent && !unpublished.isEmpty();
         isUrgent = false;
@@ -61,6 +62,7 @@ public final class BatchQueue<T> {
 
     /**
      * Waits for items, then takes all of them.
+     *
      * @param into an empty collection that receives the items; stays empty if none arrived
      * @param waitMillis the timeout; 0 waits indefinitely
      * @return false if no more items will arrive
@@ -73,6 +75,7 @@ public final class BatchQueue<T> {
 
     /**
      * Waits for items without taking them.
+     *
      * @param waitMillis the timeout; 0 waits indefinitely
      * @return false if the queue is empty and no more items will arrive
      */
@@ -86,14 +89,18 @@ public final class BatchQueue<T> {
             try {
                 wait(left);
             } catch (InterruptedException e) {
-                // These threads are never stopped by interruption. Application code may have left the flag set.
+                // Consumer threads are never stopped by interruption. Application code may have left the interrupt flag
+                // set.
             }
         }
         woken = false;
         return !queue.isEmpty() || !finished;
     }
 
-    /** Wakes the consumer from its current wait, or else its next one, without publishing an item. Any thread. */
+    /**
+     * Wakes the consumer without publishing an item. If the consumer is not waiting, its next wait returns immediately.
+     * Any thread.
+     */
     public synchronized void wakeUp() {
         woken = true;
         notifyAll();

@@ -12,26 +12,29 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Connects a replica to its journal, network and state machine. A {@link Message.Binding} message is sent only when
- * every record appended before it is durable. All other messages are sent immediately ({@code
- * docs/internals/protocol.md} §2). The running node, the simulator and the tests all use this class, so the tests
- * exercise the production code.
+ * Connects a replica to its journal, network and state machine. A {@link Message.Binding} message is a message that its
+ * sender must still remember after a crash. It is sent only when all previously appended records are durable. All other
+ * messages are sent immediately ({@code docs/internals/protocol.md} §2). The running node, the simulator and the tests
+ * all use this class, so the tests exercise the production code.
  * <p>A turn consists of any number of calls to {@link #handle} and {@link #durable}, followed by one {@link #endTurn}.
- * Not thread-safe: one thread owns the driver, and the ports are called on that thread.
+ * Not thread-safe: one thread owns the driver, and the driver calls the journal, the network and the application on
+ * that thread.
  */
 public final class Driver {
 
     /** Stores records. */
     public interface Journal {
         /**
-         * Appends a record after all earlier ones.
-         * @param promised the highest promised ballot, including this record
+         * Appends a record after all earlier records.
+         *
+         * @param promised the highest promised ballot, including any promise that this record makes
          */
         void append(Record record, Ballot promised);
 
         /**
-         * Makes the first {@code ticket} records durable and then calls {@link Driver#durable}, within this call or
-         * later.
+         * Makes the first {@code ticket} records durable and then calls {@link Driver#durable}. That callback may
+         * happen before or after this method returns.
+         *
          * @param ticket the number of records, counted from the start of this driver
          */
         void sync(long ticket);
@@ -58,11 +61,15 @@ public final class Driver {
         void readLog(int to, long fromSlot, long toSlot, int maxBytes);
     }
 
-    /** The maximum number of messages that wait for the disk. Each turn since the last completed sync adds a few. */
+    /**
+     * The maximum number of messages that wait for the disk. Until a sync completes, each turn adds a few waiting
+     * messages.
+     */
     private static final int PARKED_MAX = 16_384;
 
     /**
      * A message that waits for the disk.
+     *
      * @param ticket how many records must be durable before the message is sent
      * @param to the receiver
      * @param message the message
@@ -70,10 +77,11 @@ public final class Driver {
     public record Parked(long ticket, int to, Message message) {}
 
     /**
-     * The driver's state between two turns, as a value. Records are counted from the last durable one, so a driver with
-     * nothing pending equals a new driver regardless of its history.
+     * The driver's state between two turns, as a value. Records are counted from the last durable record. A driver with
+     * nothing pending therefore has the same state as a new driver, regardless of its history.
+     *
      * @param appended the number of records that are not durable yet
-     * @param syncing how many of those records a sync was requested for
+     * @param syncing the number of those records for which a sync was requested
      * @param parked the waiting messages, ascending by ticket
      */
     public record Held(long appended, long syncing, List<Parked> parked) {
@@ -119,8 +127,8 @@ public final class Driver {
     }
 
     /**
-     * Restores a state returned by {@link #held} into a new driver. Tickets then count from the last record that was
-     * durable in that state.
+     * Initializes a new driver with a state that {@link #held} returned. Tickets then count from the last record that
+     * was durable in that state.
      */
     public void restore(Held held) {
         appended = held.appended();
@@ -140,6 +148,7 @@ public final class Driver {
 
     /**
      * Records the progress of the disk, so that the messages waiting for it can be sent.
+     *
      * @param ticket how many records are durable
      */
     public void durable(long ticket) {
@@ -147,9 +156,10 @@ public final class Driver {
     }
 
     /**
-     * Ends a turn: emits the replica's batched messages, requests a sync if a message waits for one, and flushes the
-     * network. Messages from the node to itself are handled here as soon as they are released. With a storage that
-     * completes within {@link Journal#sync}, nothing is pending when this method returns.
+     * Ends a turn: emits the replica's batched messages, requests a sync if a message is waiting for the disk, and
+     * flushes the network. Messages from the node to itself are handled here as soon as they no longer wait for the
+     * disk. If {@link Journal#sync} makes the records durable before it returns, nothing is pending at the end of the
+     * turn.
      */
     public void endTurn() {
         do {
@@ -157,14 +167,17 @@ public final class Driver {
             if (!parked.isEmpty()
                     && Math.max(syncing, durable) < parked.getLast().ticket()) {
                 syncing = parked.getLast().ticket();
-                network.flush(); // overlap sending the other messages with the sync
+                network.flush(); // send the other messages first, so that they travel during the sync
                 journal.sync(syncing);
             }
         } while (release());
         network.flush();
     }
 
-    /** Releases the messages whose records are durable. Returns whether any message to the node itself was handled. */
+    /**
+     * Sends the waiting messages whose records have become durable. Returns whether any message to the node itself was
+     * handled.
+     */
     private boolean release() {
         while (!parked.isEmpty() && parked.getFirst().ticket() <= durable) {
             Parked next = parked.removeFirst();
@@ -178,8 +191,8 @@ public final class Driver {
     }
 
     /**
-     * Parks a message unless an equal one is already parked. If the disk hangs and the queue is full, the message is
-     * dropped, which the protocol tolerates.
+     * Queues a message to wait for the disk, unless an equal message is already waiting. If the disk hangs and the
+     * queue is full, the message is dropped, which the protocol tolerates.
      */
     private void park(int to, Message message) {
         for (Parked earlier : parked) {

@@ -10,8 +10,8 @@ import jdk.jfr.Timespan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JFR events listed in {@code docs/guide/metrics.md}. A static instance of each timed event type serves only to
- * check whether the type is enabled, so nothing is allocated while it is disabled.
+ * The JFR events listed in {@code docs/guide/metrics.md}. Each timed event type has a static instance, which serves
+ * only to check whether the type is enabled. As a result, no event is allocated while the type is disabled.
  */
 @SuppressWarnings("UnusedVariable") // the recorder reads the fields
 final class FlightEvents implements JfrEvents {

@@ -34,7 +34,7 @@ public final class GroupBudget extends RequestBudget {
         }
     }
 
-    /** Returns the stopped group's entire usage to the host's budget. */
+    /** Gives back to the host's budget all capacity that the stopped group was still using. */
     public synchronized void close() {
         leave(count(), bytes());
         closed = true;

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Logs why a node is not ready: first after a grace period, and then once a minute. It also logs warnings about
- * certificates and keys, when they appear and then once an hour. Owned by the event loop.
+ * Logs why a node is not ready: first after a grace period, and then once a minute. Also logs warnings about
+ * certificates and keys: first when a problem appears, and then once an hour. Owned by the event loop.
  */
 public final class HealthLog {
     private static final Logger LOG = NodeLog.of(HealthLog.class);
@@ -24,7 +24,7 @@ public final class HealthLog {
     private final int node;
     private final Supplier<NodeHealth> health;
     private long lastCheckNanos;
-    private long lastLoggedNanos; // the time of the last warning, or of the last check that needed none
+    private long lastLoggedNanos; // the time of the last warning, or of the last check that needed no warning
     private boolean hasComplained;
     private Set<NodeHealth.Reason> warnedOf = Set.of();
     private long warnedNanos;
@@ -78,7 +78,8 @@ public final class HealthLog {
             return "node " + node + " is ready again";
         } else if (now.isReady()
                 || !now.isLive()
-                || now.has(NodeHealth.Reason.AWAITS_FOUNDERS)) { // the bootstrap wait logs its own message
+                // the code that waits for the initial members logs its own message
+                || now.has(NodeHealth.Reason.AWAITS_FOUNDERS)) {
             lastLoggedNanos = nowNanos;
             return null;
         } else if (nowNanos - lastLoggedNanos < (hasComplained ? AGAIN_NANOS : GRACE_NANOS)) {

@@ -2,8 +2,8 @@ package dev.multipaxos.runtime.loop;
 
 /**
  * Keeps an interrupt flag from crossing the boundary between the library and the application. Application code often
- * sets the flag after it has caught an {@link InterruptedException}. With the flag set, the next read or write closes
- * its file, and the next callback that waits fails.
+ * sets the flag after it has caught an {@link InterruptedException}. If the flag stays set, the thread's next file read
+ * or write closes that file. Likewise, the next callback fails if it has to wait.
  */
 public final class InterruptFlag {
     private InterruptFlag() {}
@@ -20,7 +20,10 @@ public final class InterruptFlag {
         }
     }
 
-    /** Sets the flag again if {@link #clear} found it set, on a thread that may belong to the application. */
+    /**
+     * Sets the flag again if {@link #clear} found it set. Use this method on a thread that may belong to the
+     * application.
+     */
     public static void restore(boolean wasSet) {
         if (wasSet) {
             Thread.currentThread().interrupt();

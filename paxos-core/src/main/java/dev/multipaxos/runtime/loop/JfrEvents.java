@@ -2,7 +2,10 @@ package dev.multipaxos.runtime.loop;
 
 import org.jspecify.annotations.Nullable;
 
-/** Reports rare or slow operations of a node to Java Flight Recorder. Does nothing if the JVM lacks it. */
+/**
+ * Reports rare or slow operations of a node to Java Flight Recorder. Does nothing if the JVM does not include Flight
+ * Recorder.
+ */
 interface JfrEvents {
 
     JfrEvents NONE = new JfrEvents() {};
@@ -11,7 +14,8 @@ interface JfrEvents {
     interface Lasting {
         /**
          * Ends the operation.
-         * @param slot the slot concerned, or 0
+         *
+         * @param slot the slot that the operation refers to, or 0
          * @param size the amount of work, or 0
          */
         void end(long slot, long size);

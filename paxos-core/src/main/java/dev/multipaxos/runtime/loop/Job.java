@@ -10,6 +10,7 @@ public interface Job {
 
     /**
      * Waits for work and performs it.
+     *
      * @return false if no more work will arrive
      * @throws Exception if the work fails, which stops the node
      */
@@ -25,8 +26,9 @@ public interface Job {
 
     /**
      * {@return whether the code that the thread is running may still access the node's storage, or a state machine's
-     * own store} If it committed to that store after the next start had opened it, the same slots would be applied
-     * twice.
+     * own store} If that code committed to the store after a restarted node had opened the store, the same slots would
+     * be applied twice.
+     *
      * @param thread the thread that runs this job
      */
     default boolean mayTouchStorage(Thread thread) {

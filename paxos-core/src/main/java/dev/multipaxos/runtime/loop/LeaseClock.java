@@ -4,9 +4,9 @@ import dev.multipaxos.wire.stored.LeaseLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock for leases, in nanoseconds since the node started. It tracks which leases earlier runs may have granted and
- * when this run may grant its own, and publishes to other threads whether this node holds a lease. Owned by the event
- * loop, except for {@link #now} and {@link #isHeld}.
+ * The clock for leases, in nanoseconds since the node started. It tracks the leases that the node may have granted in
+ * earlier runs, and determines when the node may grant new leases in this run. It also publishes to other threads
+ * whether this node holds a lease. Owned by the event loop, except for {@link #now} and {@link #isHeld}.
  */
 public final class LeaseClock {
 
@@ -19,6 +19,7 @@ public final class LeaseClock {
 
     /**
      * Creates a clock that starts at 0.
+     *
      * @param time the monotonic clock
      * @param grantNanos the maximum duration of the leases that this node grants; 0 if it grants none
      * @param recordedNanos the maximum duration of the leases granted by earlier runs, according to the journal
@@ -27,17 +28,20 @@ public final class LeaseClock {
         this.time = time;
         this.startNanos = time.nanoTime();
         this.grantNanos = grantNanos;
-        this.awaited = Math.max(grantNanos, recordedNanos); // the record may have been lost to corruption
+        // also use the current duration, because the journal's record may have been lost to corruption
+        this.awaited = Math.max(grantNanos, recordedNanos);
     }
 
-    /** {@return when the leases that earlier runs may have granted expire; 0 if there are none} */
+    /** {@return the time by which all leases from earlier runs have expired; 0 if there can be no such leases} */
     public long awaited() {
         return awaited;
     }
 
     /**
-     * Returns, once, the record that must be durable before this node grants a lease. Only the last such record counts,
-     * so it is not due until the leases of earlier runs have expired.
+     * Returns the record of the maximum lease duration, which must be durable before this node grants a lease. Each
+     * record is returned only once. A new record replaces the previous record, so the new record is not due until the
+     * leases of earlier runs have expired.
+     *
      * @return the record; null if none is due
      */
     @Nullable
@@ -49,7 +53,7 @@ public final class LeaseClock {
         return new LeaseLimit(grantNanos);
     }
 
-    /** Sets the maximum duration of the leases that this node may grant, after the membership has changed. */
+    /** Sets the maximum duration of the leases that this node may grant. Called after the membership has changed. */
     public void mayGrant(long nanos) {
         if (grantNanos != nanos) {
             grantNanos = nanos;

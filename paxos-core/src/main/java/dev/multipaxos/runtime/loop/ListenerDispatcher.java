@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The meters receive each event first, because they are fast and the listener may be slow.
  *
- * <p>Before {@link #begin}, and therefore always in a node without threads, the thread that reports an event calls the
- * listener directly. Used by the event loop.
+ * <p>Until {@link #begin} is called, the thread that reports an event calls the listener directly. A node without
+ * threads never calls {@link #begin}, so it always calls the listener directly. Used by the event loop.
  */
 public final class ListenerDispatcher implements NodeListener {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerDispatcher.class);
@@ -170,7 +170,7 @@ public final class ListenerDispatcher implements NodeListener {
         dispatch(to -> to.divergenceDetected(what));
     }
 
-    /** Delivers this event after all others, and never drops it. */
+    /** Delivers this event after all other events, and never drops it. */
     @Override
     public void stopped(Throwable cause) {
         ThreadPoolExecutor by = thread;

@@ -9,21 +9,24 @@ import org.slf4j.Logger;
 
 /**
  * The clock with which a leader timestamps batches ({@code docs/guide/clocks.md}). Log time never goes back, and
- * advancing it expires idle sessions. This clock therefore advances with the monotonic clock, and converges on the wall
- * clock. If the wall clock is slightly ahead, it is followed immediately. If it is far ahead, this clock catches up in
- * steps, and all sessions are renewed before each step. If it is behind, this clock runs more slowly. Owned by the
- * event loop.
+ * advancing it expires idle sessions. This clock therefore does not simply copy the wall clock, which can jump. It
+ * advances with the monotonic clock, and converges on the wall clock. If the wall clock is slightly ahead, this clock
+ * follows it immediately. If the wall clock is far ahead, this clock catches up in steps, and all sessions are renewed
+ * before each step. If the wall clock is behind, this clock runs more slowly. Owned by the event loop.
  */
 public final class LogClock {
     private static final Logger LOG = NodeLog.of(LogClock.class);
 
     /** A wall clock that is ahead by at most this much is followed immediately. */
     public static final long NEAR_MILLIS = 5_000;
-    /** A wall clock that is further ahead is ignored, so that one wrong clock cannot permanently move log time. */
+    /**
+     * A wall clock that is ahead by more than this is ignored, so that one wrong clock cannot permanently move log
+     * time.
+     */
     static final long FAR_MILLIS = Duration.ofDays(7).toMillis();
     /**
-     * How far log time may advance beyond the time at which a renewal listed the sessions. Their clients then have at
-     * least as much time left.
+     * How far log time may advance in one step, counted from the time at which the sessions were listed for renewal.
+     * After the step, each renewed session still has at least this much time left before it expires.
      */
     private static final long REACH_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2 - NEAR_MILLIS;
     /** The start of 2020, which predates this library. A clock that shows an earlier time has not been set. */
@@ -42,8 +45,8 @@ public final class LogClock {
     private static final long CORRECT_MILLIS = 100;
 
     /**
-     * The interval for retrying a due timer. The batch that should have fired it may never be chosen, or the state
-     * machine may have left the timer unchanged.
+     * The interval for retrying a due timer. A retry is needed because the batch that should have fired the timer may
+     * never be chosen, or the state machine may have left the timer unchanged.
      */
     private static final long TIMER_AGAIN_MILLIS = 1_000;
 
@@ -69,9 +72,10 @@ public final class LogClock {
     private boolean unset; // the wall clock was certainly wrong at startup, and has not been set since
     private long uncorrected; // milliseconds that have passed since the last correction
     private long stamped; // the last stamp
-    private long stampedAt; // the monotonic time of the last stamp
+    private long stampedAt; // the monotonic time at which the last batch was timestamped
     private long lastLeaderMillis; // the last log time that came from another leader
-    private long aheadSince = NEVER; // the monotonic time since which other leaders' stamps are far behind this clock
+    // the monotonic time at which the timestamps of other leaders began to lag far behind this clock
+    private long aheadSince = NEVER;
     private long aheadSinceLogMillis; // the log time at that moment
     private long renewed = NEVER; // the monotonic time at which the last renewal began
     private ClockSkew skew = ClockSkew.NEAR;
@@ -81,9 +85,10 @@ public final class LogClock {
     /**
      * Creates a clock that starts at the wall-clock time, because only the wall clock shows how long the log has had no
      * leader.
+     *
      * @param wallMillis milliseconds since 1970
      * @param monotonicMillis milliseconds since an arbitrary origin
-     * @param logMillis the log time, as far as this node has executed the log
+     * @param logMillis the log time of the last slot that this node has executed
      * @param timerMillis the log time of the state machine's next timer; {@link Long#MAX_VALUE} if it has none
      * @param askSessions requests the open sessions, which are then passed to {@link #onOpenSessions}
      */
@@ -114,8 +119,8 @@ public final class LogClock {
     }
 
     /**
-     * {@return the milliseconds until a leader must propose a batch for a timer or renewal; {@link Long#MAX_VALUE} if
-     * never}
+     * {@return the milliseconds until a leader must propose a batch to fire a timer or to renew sessions; {@link
+     * Long#MAX_VALUE} if no such batch is needed}
      */
     public long dueInMillis() {
         if (skew == ClockSkew.AHEAD || sessionRefresh.hasCommands()) {
@@ -144,7 +149,8 @@ public final class LogClock {
      */
     public void readClocks() {
         long now = monotonicMillis.getAsLong();
-        // Cap the elapsed time: a node that was paused for longer has received no client messages during the pause.
+        // Cap the elapsed time. A longer gap means that the node was paused and received no client messages, so the gap
+        // must not count toward session expiry.
         long elapsed = now - readAt;
         long passed = isReadRarely ? elapsed : Math.min(elapsed, NEAR_MILLIS);
         readAt = now;
@@ -162,7 +168,8 @@ public final class LogClock {
     }
 
     /**
-     * Updates this clock while another member leads. If the leader's stamps stay far behind, this clock adopts them.
+     * Updates this clock while another member leads. If the leader's timestamps stay far behind this clock, this clock
+     * is set back to the leader's time.
      */
     public void follow() {
         long log = logMillis.getAsLong();
@@ -182,9 +189,9 @@ public final class LogClock {
     }
 
     /**
-     * Returns whether the stamps are old ones that this node is catching up on. New stamps advance at the rate of this
-     * clock, and old ones do not. This matters in a quiescent group, where no new stamp may follow to correct this
-     * clock.
+     * Returns whether the timestamps come from old slots that this node is executing to catch up. New timestamps
+     * advance at the rate of this clock, but old timestamps do not. The difference matters in a quiescent (idle) group:
+     * if this clock adopted an old timestamp there, a new timestamp might never arrive to correct the clock.
      */
     private boolean isCatchingUp(long log) {
         return isReadRarely && Math.abs((log - aheadSinceLogMillis) - (readAt - aheadSince)) > NEAR_MILLIS / 2;
@@ -206,7 +213,7 @@ public final class LogClock {
         }
     }
 
-    /** {@return the stamp for a batch that is closed now} */
+    /** {@return the timestamp for a batch that the leader is completing now} */
     public long stamp() {
         stamped = now();
         stampedAt = readAt;
@@ -231,8 +238,8 @@ public final class LogClock {
 
     /**
      * {@return the stamp for a batch that renews all sessions} When the wall clock is set for the first time, this
-     * stamp follows it by any distance. Later stamps follow only after that batch is executed, because it may never be
-     * chosen.
+     * timestamp jumps to the wall-clock time, however far ahead that is. The timestamps of later batches jump only
+     * after the renewing batch has been executed, because the renewing batch may never be chosen.
      */
     public long stampOfAll() {
         return unset ? Math.max(time, wall) : stamp();

@@ -14,12 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop's input queue. Many threads add events, and the loop drains them in one batch. Two lists are swapped,
- * so a turn acquires the lock once regardless of the number of events.
- * <p>Frames are limited in bytes and dropped above the limit, since a lost frame costs only time. Drained frames count
- * against the limit until the next turn begins. Each {@link Part} has its own limit, so that no other traffic crowds
- * out messages between members. An eighth of each limit is reserved for short frames, so that a flood of values does
- * not cause heartbeats to be dropped. Calls are limited by their {@link RequestBudget} before they are added, and all
- * other events by the work that the loop itself requested. Neither is ever dropped.
+ * so each turn (iteration) of the loop acquires the lock only once, regardless of the number of events.
+ * <p>The total size of the queued network frames is limited. Frames that exceed the limit are dropped, because losing a
+ * frame only causes a delay. Drained frames count against the limit until the next turn begins. Each {@link Part} has
+ * its own limit, so that no other traffic crowds out messages between members. An eighth of each limit is reserved for
+ * short frames, so that a flood of values does not cause heartbeats to be dropped. Calls are limited by their {@link
+ * RequestBudget} before they are added. All other events result from work that the loop itself requested, which limits
+ * their number. Calls and these other events are never dropped.
+ *
  * @param <L> the loop that handles the events
  */
 public final class Mailbox<L> {
@@ -33,7 +35,8 @@ public final class Mailbox<L> {
         /** Bulk data from members. */
         BULK(2),
         /**
-         * Responses to clients. Half of the share is for queued responses, and half for those that a turn has drained.
+         * Responses to clients. Half of the share is for queued responses, and the other half is for the responses that
+         * a turn has drained.
          */
         ANSWERS(3),
         /** Values read from the journal for lagging members. */
@@ -85,13 +88,14 @@ public final class Mailbox<L> {
 
     /**
      * Creates an empty mailbox.
+     *
      * @param bytesMax the byte limit of all parts together; each part can always hold at least one frame
      */
     public Mailbox(long bytesMax) {
         this.bytesMax = bytesMax;
     }
 
-    @SuppressWarnings("EnumOrdinal") // an EnumMap would add two objects to access in each turn
+    @SuppressWarnings("EnumOrdinal") // with an EnumMap, each turn would have to access two more objects
     private Share share(Part part) {
         Share share = shares[part.ordinal()];
         if (share == null) {
@@ -136,6 +140,7 @@ public final class Mailbox<L> {
     /**
      * Adds a response without waking the loop. If the limit is reached, the client with the most queued bytes loses its
      * connection and its queued responses, so that one client's load does not penalize the others.
+     *
      * @param reply the response
      * @param lost creates the event that closes a connection
      */
@@ -156,7 +161,8 @@ public final class Mailbox<L> {
                     return;
                 }
             }
-            share.filling += reply.bytes(); // at most as many bytes as were just freed
+            // if the limit was reached, this adds at most as many bytes as were just freed
+            share.filling += reply.bytes();
             filling.add(reply);
         }
     }
@@ -259,7 +265,7 @@ public final class Mailbox<L> {
         }
     }
 
-    /** Removes obsolete events, none of which may be size-limited. Any thread. */
+    /** Removes obsolete events. The predicate must not match any size-limited event. Any thread. */
     public void forget(Predicate<LoopEvent<? super L>> isOver) {
         synchronized (lock) {
             filling.removeIf(isOver);
@@ -267,8 +273,8 @@ public final class Mailbox<L> {
     }
 
     /**
-     * Closes the mailbox. Returns the last drained events followed by the queued ones, because a loop that failed may
-     * not have delivered all that it drained. Loop only.
+     * Closes the mailbox. Returns the events from the last drain, followed by the queued events. The drained events are
+     * included because a loop that failed may not have delivered all of them. Loop only.
      */
     public List<LoopEvent<? super L>> close() {
         synchronized (lock) {

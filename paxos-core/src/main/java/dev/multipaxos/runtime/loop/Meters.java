@@ -16,14 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports a node's operations to the registered meters and to Java Flight Recorder. While neither is listening, it
- * reads no clock and allocates no object. Thread-safe.
+ * Reports a node's operations to the registered meters and to Java Flight Recorder. While no meter is registered and
+ * Flight Recorder is not recording, this class reads no clock and allocates no object. Thread-safe.
  */
 public final class Meters {
     private static final Logger LOG = LoggerFactory.getLogger(Meters.class);
 
     /**
      * The start of an operation whose duration is measured.
+     *
      * @param nanos the start time
      * @param event the flight recorder event; null if that event is disabled
      */
@@ -35,7 +36,7 @@ public final class Meters {
         }
     }
 
-    /** The maximum number of fsync durations that are queued while a meter blocks. Further ones are dropped. */
+    /** The maximum number of fsync durations that are queued while a meter blocks. Further durations are dropped. */
     private static final int FORCES_MAX = 1_000;
 
     private final TimeSource time;
@@ -47,6 +48,7 @@ public final class Meters {
 
     /**
      * Creates an instance without meters.
+     *
      * @param node the node's id
      */
     public Meters(int node, TimeSource time) {
@@ -95,7 +97,10 @@ public final class Meters {
         }
     }
 
-    /** Reports the fsyncs since the last call to the meters. Called by a thread that application code may delay. */
+    /**
+     * Notifies the meters of the fsyncs that have completed since the last call of this method. Called on a thread
+     * where delays caused by application code are acceptable.
+     */
     public void reportFsyncs() {
         if (!all.isEmpty()) {
             for (Long next = forces.poll(); next != null; next = forces.poll()) {

@@ -13,9 +13,10 @@ import org.slf4j.spi.CallerBoundaryAware;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * The logger of a node's components. While a thread works for one of a host's groups, each line names the group and the
- * host chooses the log level, because a line that is useful for one node is noise for ten thousand groups. A message is
- * always a single line, because its arguments may come from peers and clients. Thread-safe.
+ * The logger of a node's components. While a thread works for one of a host's groups, each line includes the group's
+ * name. The host also chooses the log level, because a line that is useful for one node is noise when ten thousand
+ * groups log it. A message is always reduced to a single line, because its arguments may come from peers and clients.
+ * Thread-safe.
  */
 public final class NodeLog extends LegacyAbstractLogger {
 

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The validated configuration of a node.
+ *
  * @param node the node's id
  * @param group the node's group
  * @param membership the initial members
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param retention the snapshot and log retention settings
  * @param version the application version
  * @param forcesOnLoop whether the event loop fsyncs the journal itself
- * @param forgetsRefusal whether to start although the storage records that other members refused it
+ * @param forgetsRefusal whether to start even if the storage contains a record that the other members refused this data
+ *     directory
  * @param listener receives the node's events
  * @param stateMachine the replicated state machine
  * @param commands the codec for commands

@@ -2,7 +2,10 @@ package dev.multipaxos.runtime.loop;
 
 import java.util.function.Consumer;
 
-/** A thread of a node. The library never interrupts it, because that would close a file channel that it is using. */
+/**
+ * A thread of a node. The library never interrupts this thread, because an interrupt would close any file channel that
+ * the thread is using.
+ */
 public final class NodeThread extends Thread {
 
     private final Job job;
@@ -10,7 +13,8 @@ public final class NodeThread extends Thread {
 
     /**
      * Creates a thread that runs a job.
-     * @param failed receives any exception that the job throws, after which the thread ends
+     *
+     * @param failed receives any exception that the job throws; the thread then ends
      */
     public NodeThread(String name, Job job, Consumer<Throwable> failed) {
         super(name);

@@ -5,14 +5,15 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 
 /**
- * Runs a large step without inlining, so that the JIT compiler compiles it once. Otherwise the compiler inlines the
- * entire path from the protocol to the socket into each method that may send, and recompiles all of them whenever a
- * branch on that path is first taken ({@code docs/decisions/0049}). A call costs a few nanoseconds and a small object,
- * so use it per turn or per message, not per command.
+ * Runs a large step without inlining, so that the JIT compiler compiles the step only once. Otherwise the compiler
+ * inlines the entire path from the protocol to the socket into each method that may send a message. It then recompiles
+ * all of those methods whenever a branch on that path is taken for the first time ({@code docs/decisions/0049}). A call
+ * costs a few nanoseconds and a small object, so use this class once per iteration of the event loop or once per
+ * message, but not once per command.
  */
 public final class OutOfLine {
 
-    /** Deliberately not final: the compiler inlines through a method handle only if it is a constant. */
+    /** Deliberately not final: the compiler inlines through a method handle only if the handle is a constant. */
     @SuppressWarnings({"FieldMayBeFinal", "NonFinalStaticField"})
     private static MethodHandle run = findRun();
 

@@ -4,9 +4,10 @@ import dev.multipaxos.core.Replica;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects the periods in which this leader could not get a keep-alive chosen. An outage is the time before it was
- * elected, a pause of its process, or more than {@link LogClock#NEAR_MILLIS} in which it refused proposals or none of
- * its proposals was chosen. Owned by the event loop.
+ * Detects outages, which are periods in which this leader could not get a client's keep-alive chosen. The time before
+ * the leader was elected counts as an outage, and so does a pause of its process. A period longer than {@link
+ * LogClock#NEAR_MILLIS} also counts if, during that period, the leader refused proposals or none of its proposals was
+ * chosen. Owned by the event loop.
  */
 final class OutageDetector {
     private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(LogClock.NEAR_MILLIS);
@@ -34,7 +35,8 @@ final class OutageDetector {
     }
 
     /**
-     * Records the state of the pipeline. Also call it after proposing, because a hosted group may get no further turn.
+     * Records the state of the pipeline. Also call this method after proposing, because the event loop of a group on a
+     * host may not run again.
      */
     void track(Replica leader, long nowNanos) {
         if (!waiting || leader.chosenUpTo() != chosenUpTo) {

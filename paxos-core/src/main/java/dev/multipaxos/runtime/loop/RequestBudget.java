@@ -16,7 +16,7 @@ public sealed class RequestBudget permits GroupBudget {
         this.bytesMax = bytesMax;
     }
 
-    /** Acquires capacity for calls. Returns false, and acquires nothing, if there is not enough. */
+    /** Acquires capacity for calls. Returns false, and acquires nothing, if there is not enough capacity. */
     public boolean enter(int calls, long size) {
         if (count.addAndGet(calls) > countMax) {
             count.addAndGet(-calls);

@@ -15,16 +15,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Gives sessions a full timeout after an outage of the cluster (decision 54). Before the leader proposes its first
- * batch after an outage, it
+ * Restarts the timeout of each client session after an outage of the cluster (decision 54). Before the leader proposes
+ * its first batch after an outage, it
  *
  * <ol>
  *   <li>waits until all earlier slots are executed, so that it knows every session;
  *   <li>proposes a keep-alive for each session, stamped with the time at which the outage ended;
- *   <li>waits until these are chosen, because a later batch could otherwise be chosen without them.
+ *   <li>waits until these keep-alives are chosen, because otherwise a later batch could be chosen although the
+ *       keep-alives are not.
  * </ol>
  *
- * <p>The log gets only ordinary keep-alives, which every version executes alike. Owned by the event loop.
+ * <p>This class adds only ordinary keep-alives to the log, and every version of the library executes them in the same
+ * way. Owned by the event loop.
  */
 public final class SessionGrace {
     private static final Logger LOG = NodeLog.of(SessionGrace.class);
@@ -32,7 +34,10 @@ public final class SessionGrace {
     /** Clients renew at least every 25 s, so a session that has this much time left needs no renewal by the leader. */
     private static final long SAFE_AGE_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2;
 
-    /** Limits how long commands wait if the sessions need several batches. Each round covers one timeout. */
+    /**
+     * The maximum number of rounds, which limits how long commands wait if the keep-alives need several batches. Each
+     * round renews all sessions and advances log time by up to one session timeout.
+     */
     private static final int ROUNDS_MAX = 240;
 
     private static final long NONE = Long.MIN_VALUE;
@@ -43,8 +48,8 @@ public final class SessionGrace {
         long logTimeMillis();
 
         /**
-         * {@return the log time at which the least recently used session was last used; {@link Long#MAX_VALUE} if there
-         * is none}
+         * {@return the log time of the last use of the session that has been idle longest; {@link Long#MAX_VALUE} if
+         * there are no sessions}
          */
         long oldestUseMillis();
 
@@ -64,7 +69,7 @@ public final class SessionGrace {
         }
     }
 
-    /** The keep-alives for one outage. Each round renews all sessions with one stamp. */
+    /** The keep-alives for one outage. Each round renews all sessions with the same timestamp. */
     private static final class Rounds {
         final List<Long> ids;
         final long marker;
@@ -91,11 +96,11 @@ public final class SessionGrace {
     private long outageEndNanos;
     private @Nullable Request request;
     private @Nullable Rounds rounds;
-    private long renewedMillis = NONE; // the stamp of the last renewal, until commands are proposed again
+    private long renewedMillis = NONE; // the timestamp of the last renewal; reset when commands are proposed again
     private long toleranceMillis = LogClock.NEAR_MILLIS;
 
     /**
-     * Creates the grace logic of one node.
+     * Creates the instance for one node.
      *
      * @param timeoutMillis the session timeout
      * @param batchBytesMax the largest batch that every member accepts
@@ -125,8 +130,10 @@ public final class SessionGrace {
     }
 
     /**
-     * Checks for an outage, and continues the renewal that it requires. Call it in each turn of a leader, after the
-     * clock was read. An idle leader renews no sessions, because sessions expire only in a batch.
+     * Checks for an outage, and continues the renewal that an outage requires. On a leader, call this method in each
+     * iteration of the event loop, after the clock has been read. An idle leader renews no sessions, because sessions
+     * expire only when a batch is executed.
+     *
      * @param hasWork whether the leader has commands to propose
      * @return whether the leader may propose batches with the current time
      */
@@ -147,8 +154,8 @@ public final class SessionGrace {
     }
 
     /**
-     * {@return whether a batch that cannot wait for a renewal may use the current time} Otherwise it must use {@link
-     * #heldStampMillis}.
+     * {@return whether a batch that cannot wait for a renewal may use the current time} If not, the batch must use
+     * {@link #heldStampMillis}.
      */
     public boolean permitsCurrentTime(Replica leader, long nowNanos) {
         checkForOutage(leader, nowNanos);
@@ -158,7 +165,7 @@ public final class SessionGrace {
                         || (isCaughtUp(leader) && table.oldestUseMillis() == Long.MAX_VALUE));
     }
 
-    /** {@return a stamp that does not advance log time, and so ends no session} */
+    /** {@return a timestamp that does not advance log time, and therefore causes no session to expire} */
     public long heldStampMillis() {
         return table.logTimeMillis();
     }
@@ -206,8 +213,8 @@ public final class SessionGrace {
     }
 
     /**
-     * No renewal is needed if clients have had a full timeout since the outage, or after an ordinary failover. A table
-     * that lags only makes the outage look longer.
+     * No renewal is needed if a full session timeout has passed since the outage, or if the outage was only an ordinary
+     * failover. If the session table lags behind the log, the only effect is that the outage looks longer.
      */
     private boolean isHarmless(long nowNanos) {
         long endMillis = outageEndMillis(nowNanos);
@@ -242,8 +249,8 @@ public final class SessionGrace {
         if (ids.size() <= idsPerBatch || endMillis - table.oldestUseMillis() <= timeoutMillis) {
             return new Rounds(ids, marker, endMillis, endMillis);
         } else if ((endMillis - beginMillis) / timeoutMillis < ROUNDS_MAX) {
-            // No marker is set, so a leader that takes over between two rounds does not count them as client
-            // inactivity.
+            // These keep-alives carry no grace marker (see Sessions.graceMarker). A leader that takes over between two
+            // rounds therefore does not count the earlier rounds as client inactivity.
             return new Rounds(ids, 0, beginMillis, endMillis);
         }
         LOG.warn(
@@ -277,8 +284,9 @@ public final class SessionGrace {
     }
 
     /**
-     * Ends a renewal. A renewal that was itself delayed is repeated. The tolerance grows each time, so that a cluster
-     * that needs more than five seconds for every slot still proposes its commands.
+     * Ends a renewal. If the renewal itself was delayed by more than a tolerance, it is repeated. The tolerance grows
+     * with each repetition, so that a cluster that needs more than five seconds for every slot still proposes its
+     * commands.
      */
     private void finish(Rounds done) {
         if (renewedMillis != NONE) {

@@ -8,17 +8,17 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Refreshes every open session once through the log, so that log time can then advance by less than the session timeout
- * without expiring any session. A session that is missing from the list was opened after the list was requested, so it
- * has been used since then. Owned by the event loop.
+ * Renews every open session by requesting the list of sessions and proposing one keep-alive for each. Afterwards, log
+ * time can advance by any amount below the session timeout, and no session expires. A session that is missing from the
+ * list needs no keep-alive, because it was opened after the list was requested. Owned by the event loop.
  */
 public final class SessionRefresh {
 
     static final long NONE = Long.MIN_VALUE;
 
     /**
-     * A batch that only advances the time still needs a command. This id matches no session, because session ids begin
-     * with a slot number.
+     * A batch that only advances the time still needs a command. That command uses this id, which matches no session,
+     * because session ids begin with a slot number.
      */
     private static final List<Long> NO_SESSION = List.of(1L);
 
@@ -37,8 +37,10 @@ public final class SessionRefresh {
     }
 
     /**
-     * Requests the list of sessions, unless a renewal is in progress. Log time may advance relative to its value at the
-     * request, so if that value is stale, a batch that updates it is proposed first.
+     * Requests the list of sessions, unless a renewal is in progress. How far log time may advance after the renewal is
+     * measured from the log time of this request. If the log time is stale, a batch that updates the log time is
+     * therefore proposed first.
+     *
      * @param sinceMillis the earliest log time that is not stale
      */
     void begin(long sinceMillis) {
@@ -89,7 +91,10 @@ public final class SessionRefresh {
         return all && left.size() <= bytesMax / Commands.OVERHEAD_BYTES;
     }
 
-    /** Removes and encodes as many refresh commands as fit, and at least one. */
+    /**
+     * Removes and encodes as many of the pending keep-alives as fit in the given size. Always takes at least one
+     * keep-alive.
+     */
     public Bytes take(int bytesMax) {
         int count = Math.min(left.size(), Math.max(1, bytesMax / Commands.OVERHEAD_BYTES));
         List<Command> commands = new ArrayList<>(count);
@@ -107,10 +112,12 @@ public final class SessionRefresh {
     }
 
     /**
-     * Ends the renewal once all its batches are chosen. Until then, another leader could replace them with no-ops and
-     * still choose later slots.
+     * Ends the renewal once all its batches are chosen. Until then, another leader could replace these batches with
+     * no-ops and still get later slots chosen.
+     *
      * @param chosenUpTo the end of the chosen prefix
-     * @return a log time since which every open session has been used; {@link #NONE} if no renewal has ended
+     * @return a log time such that every open session was used at that time or later; {@link #NONE} if no renewal has
+     *     ended
      */
     long finish(long chosenUpTo) {
         if (lastSlot == 0 || chosenUpTo < lastSlot) {

@@ -6,13 +6,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The reason why a node has stopped.
+ *
  * @param node the node's id
- * @param cause the failure that stopped the node; null if it was closed
+ * @param cause the failure that stopped the node; null if the node was closed
  */
 public record StopReason(int node, @Nullable Throwable cause) {
 
     /**
      * Creates the exception with which a call fails.
+     *
      * @param left whether the call's command had already been sent towards the log
      */
     public PaxosException.NodeStopped exception(boolean left) {

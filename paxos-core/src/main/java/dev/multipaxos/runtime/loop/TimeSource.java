@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.loop;
 
-/** The clocks that a node reads: the machine's, or those of a simulation. */
+/** The clocks that a node reads. They are either the machine's clocks or simulated clocks. */
 public interface TimeSource {
 
     /** The clocks of the machine. */

@@ -5,8 +5,8 @@
  * <p>Callers must follow these rules:
  * <ul>
  * <li>Only the loop's thread calls the driver and drains the mailbox.
- * <li>A thread that publishes a value for the loop pokes the mailbox afterwards.
- * <li>Items added to a {@code BatchQueue} are pushed at the end of the turn.
+ * <li>A thread that publishes a value for the loop calls {@code Mailbox.poke} afterwards.
+ * <li>Items added to a {@code BatchQueue} are pushed at the end of each iteration of the loop.
  * </ul>
  */
 @NullMarked

@@ -13,7 +13,10 @@ import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.wire.FeatureLevels;
 import org.slf4j.Logger;
 
-/** Enforces the cluster's feature levels, as recorded in the log, on peers and storage. Owned by the event loop. */
+/**
+ * Enforces the feature levels that the log records for the cluster. Peers must support these levels, and so must any
+ * version that opens this node's storage. Owned by the event loop.
+ */
 public final class FeatureLevelMonitor {
 
     /** The collaborators of this class. */
@@ -39,7 +42,10 @@ public final class FeatureLevelMonitor {
         this.clock = clock;
     }
 
-    /** Checks the executed log for raised levels, and requires them of peers and of the storage. */
+    /**
+     * Checks whether the executed log has raised the levels. If so, makes the new levels a requirement for connecting
+     * as a peer and for opening the storage.
+     */
     public void notice() {
         FeatureLevels now = parts.levels().now();
         if (now.equals(levels)) {
@@ -59,7 +65,10 @@ public final class FeatureLevelMonitor {
         }
     }
 
-    /** Proposes the levels that all members support, before any value that needs them. Returns whether it proposed. */
+    /**
+     * Proposes the feature levels that all members support. The proposal precedes any value that needs these levels.
+     * Returns whether a proposal was made.
+     */
     public boolean raise() {
         Bytes batch = parts.featureLevelUpgrade().next();
         FeatureLevels raised = FeatureLevels.raisedBy(batch);
@@ -70,7 +79,10 @@ public final class FeatureLevelMonitor {
         return raised != null;
     }
 
-    /** Called before a vote for higher levels is written, so that an older version refuses a storage it cannot read. */
+    /**
+     * Records the higher levels in the storage. Called before a vote for those levels is written, so that an older
+     * version refuses to open a data directory that it cannot read.
+     */
     public static void requireOfStorage(JournalJob storage, ClusterFeatureLevels levels, FeatureLevels raised) {
         storage.require(levels.now().raisedTo(raised));
     }

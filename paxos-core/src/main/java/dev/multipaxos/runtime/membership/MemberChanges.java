@@ -42,9 +42,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles membership change requests. For a local caller, it repeats the request to the leader and reads the outcome
- * from the local log. On the leader, it turns the oldest request into a change of the current configuration. Requests
- * are repeated to each new leader, so none of this state needs to be durable. Owned by the event loop.
+ * Handles membership change requests. For a local caller, this class sends the request to the leader repeatedly, and
+ * reads the outcome from the local log. On the leader, this class turns the oldest request into a change of the current
+ * configuration. Requests are repeated to each new leader, so none of this state needs to be durable. Owned by the
+ * event loop.
  */
 public final class MemberChanges implements MembershipHandler {
 
@@ -306,7 +307,8 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     /**
-     * Turns a request into a new configuration, in which each voter has the storage id that it uses in the protocol.
+     * Turns a request into a new configuration. For each voter, the configuration records the storage id that the voter
+     * uses in protocol messages.
      */
     private ChangeStatus propose(Register register, ChangeRequest changeRequest) {
         TreeSet<Integer> nodes = new TreeSet<>(nodes(register, changeRequest).toList());
@@ -376,14 +378,20 @@ public final class MemberChanges implements MembershipHandler {
                 : waiting(changeRequest, awaited.node(), awaited.slots(), reason(awaited.node(), awaited.slots()));
     }
 
-    /** A pinned storage id is not used, because it may belong to a duplicate node that was never confirmed. */
+    /**
+     * Returns a node's storage id. The id that the handshake has recorded (pinned) for the node is not used, because
+     * that id may belong to a duplicate node that was never confirmed.
+     */
     private long storage(Register register, int node) {
         long named = register.members().storage(node);
         long known = named == 0 ? replica.storage(node) : named;
         return known == 0 ? parts.announcedStorage().applyAsLong(node) : known;
     }
 
-    /** {@return why a change waits for a node} If this node refused its handshake, only this node knows the details. */
+    /**
+     * {@return why a change waits for a node} If the local node refused the other node's handshake, only the local node
+     * knows the details.
+     */
     private String reason(int node, long slots) {
         String lack = parts.handshake().lack(node);
         String full = disks.of(node);
@@ -395,7 +403,10 @@ public final class MemberChanges implements MembershipHandler {
         return wanted == null ? register.members().hasZones() : wanted;
     }
 
-    /** A member that has a zone keeps it. Other nodes report their own zone. */
+    /**
+     * A member that already has a zone keeps that zone. For any other node, the zone that the node itself reports is
+     * used.
+     */
     private String zone(Configuration members, int node) {
         String zone = members.zone(node);
         return zone.isEmpty() ? parts.addresses().zone(node) : zone;
@@ -415,7 +426,8 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     /**
-     * A change takes effect α slots after its own slot, so a node that lags by fewer slots knows the current members.
+     * A change takes effect α ({@code Limits.alpha}) slots after the slot in which it is chosen. A node that lags by
+     * fewer than α slots therefore knows the current members.
      */
     private boolean isStale() {
         return leadership.leader() == 0

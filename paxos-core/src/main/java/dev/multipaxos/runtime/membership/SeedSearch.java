@@ -17,9 +17,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Queries the node's configured addresses for the members while some are unreachable, because all members may have
- * moved since this node last ran. After a failed request, the next address is tried immediately. Owned by the event
- * loop.
+ * While some members are unreachable, asks the node's configured addresses where the members are now. This is necessary
+ * because all members may have moved since this node last ran. After a failed request, the next address is tried
+ * immediately. Owned by the event loop.
  */
 public final class SeedSearch {
 

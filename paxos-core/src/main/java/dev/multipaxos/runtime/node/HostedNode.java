@@ -29,8 +29,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node that uses the threads, storage and transport of a host: either the host's catalog or one of its groups. It
- * runs the same code as a standalone node.
+ * A node that uses the threads, storage and transport of a host. The node runs either the host's catalog or one of the
+ * host's groups. It runs the same code as a standalone node.
  *
  * <p>Owned by the host's loop, except for {@link #calls} and the jobs. Each job runs on one thread at a time.
  *
@@ -62,8 +62,9 @@ public final class HostedNode<C, R> {
 
     /**
      * Checks the required libraries and, for a joining node, discovers its cluster.
+     *
      * @return the completed settings, whose transport may already be running
-     * @throws IOException if the cluster cannot be discovered; all resources were released
+     * @throws IOException if the cluster cannot be discovered; in that case, all resources have been released
      */
     public static <C, R> NodeSettings<C, R> complete(NodeSettings<C, R> configured) throws IOException {
         NodeStart.checkLibraries(configured);
@@ -76,7 +77,7 @@ public final class HostedNode<C, R> {
     /**
      * Opens the storage and replays its contents.
      *
-     * @return the node, which does nothing until it is given turns
+     * @return the node, which does nothing until the host runs a turn (an iteration) of the node's event loop
      * @throws StorageException if the storage cannot be opened or read
      */
     public static <C, R> HostedNode<C, R> open(NodeSettings<C, R> settings, Wiring wiring) throws StorageException {
@@ -114,7 +115,7 @@ public final class HostedNode<C, R> {
     }
 
     /**
-     * Processes all pending events, and leaves the remaining work to the next visit.
+     * Processes all pending events, and leaves the remaining work to the next call of {@link #visit}.
      *
      * @param isCrowded whether many groups are busy
      */
@@ -137,12 +138,15 @@ public final class HostedNode<C, R> {
         return parts.proposals().nanosToDeadline(nowNanos);
     }
 
-    /** Runs a turn like a standalone node, including the ticks that are due. Used for the catalog. */
+    /** Runs a turn as a standalone node does, including the ticks that are due. Used for the catalog. */
     public void turn() {
         loop.turn();
     }
 
-    /** Runs a turn that advances the given number of ticks, possibly zero, and checks deadlines. */
+    /**
+     * Runs a turn that advances the protocol's time by the given number of ticks, which may be zero. The turn also
+     * checks deadlines.
+     */
     public void visit(int ticks) {
         loop.visit(ticks);
     }
@@ -160,7 +164,10 @@ public final class HostedNode<C, R> {
                 && !parts.snapshots().isRepairDue();
     }
 
-    /** {@return the nanoseconds until a timer or the node's session needs a visit; {@link Long#MAX_VALUE} if never} */
+    /**
+     * {@return the nanoseconds until a timer or the node's session needs a call of {@link #visit}; {@link
+     * Long#MAX_VALUE} if no such call is needed}
+     */
     public long dueInNanos(long nowNanos) {
         long timer = replica().isLeader()
                 ? TimeUnit.MILLISECONDS.toNanos(parts.batcher().dueInMillis())
@@ -180,7 +187,7 @@ public final class HostedNode<C, R> {
         return parts.storage().backlogBytes() + parts.apply().backlogBytes();
     }
 
-    /** Fails all pending calls and rejects new ones. The node must not get another turn. */
+    /** Fails all pending calls and rejects new calls. The node must not get another turn. */
     public void stop(@Nullable Throwable cause) {
         runtime.stop(cause);
     }
@@ -198,8 +205,8 @@ public final class HostedNode<C, R> {
     }
 
     /**
-     * {@return whether a frame from another host is accepted} Called on the catalog's node, which records the progress
-     * of that host's storage.
+     * {@return whether a frame from another host is accepted} Called on the catalog's node, which records how far the
+     * sending host's journal has advanced.
      */
     public boolean admits(Envelope envelope) {
         if (parts.handshake().problem(envelope.from(), envelope) != null) {
@@ -213,7 +220,8 @@ public final class HostedNode<C, R> {
     }
 
     /**
-     * Registers a member of a group, in place of a handshake.
+     * Registers a member of a group without a handshake. The catalog's handshake with the member's host is used
+     * instead.
      *
      * @param member the member's id
      * @param catalog the node that has {@linkplain #admits admitted} the member's host
@@ -226,8 +234,8 @@ public final class HostedNode<C, R> {
     }
 
     /**
-     * Lets a group use the feature levels that all hosts support before all its members have reported theirs, because a
-     * group may be created while a member is offline.
+     * Lets a group use the feature levels that all hosts support, even if some of its members have not reported their
+     * own levels yet. This is necessary because a group may be created while a member is offline.
      */
     public void trust(HostedNode<?, ?> catalog) {
         parts.featureLevelUpgrade().trust(catalog.parts.levels());

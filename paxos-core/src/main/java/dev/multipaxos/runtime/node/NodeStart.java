@@ -33,8 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a node: storage, replay, transport and threads. A failed start releases only the resources that it acquired,
- * because the storage and the transport may belong to a running node.
+ * Starts a node: opens the storage, replays the journal, and starts the transport and the threads. A failed start
+ * releases only the resources that it acquired itself, because the configured storage and transport may be in use by
+ * another running node.
  */
 public final class NodeStart {
 
@@ -48,7 +49,8 @@ public final class NodeStart {
      * @param <C> the command type
      * @param <R> the result type
      * @return the running node
-     * @throws PaxosException.InvalidConfiguration if the state machine belongs to another start; nothing was changed
+     * @throws PaxosException.InvalidConfiguration if the state machine instance was already passed to another start;
+     *     nothing was changed
      * @throws PaxosException.StartFailed if the start fails; all resources were released
      */
     public static <C, R> NodeRuntime<C, R> start(NodeSettings<C, R> configured) {
@@ -80,7 +82,8 @@ public final class NodeStart {
             if (!runs) {
                 machine.failed(executed.get());
                 if (settings.transport() instanceof EarlyTransport early) {
-                    early.close(); // this start has bound its port, to reach the seeds
+                    // this start has already bound the transport's port in order to reach the seed addresses
+                    early.close();
                 }
             }
             caller.setContextClassLoader(loader);
@@ -132,13 +135,13 @@ public final class NodeStart {
                         + " listen address with bind(\"0.0.0.0:port\") if it differs";
     }
 
-    /** Runs an assembled node, or closes it if that fails. */
+    /** Runs an assembled node. Closes the node if it fails to start. */
     private static void run(NodeSettings<?, ?> settings, NodeRuntime<?, ?> node, AtomicBoolean executed)
             throws IOException {
         try {
             listen(node);
-            executed.set(true); // the first threads may execute commands even if a later one fails to start
-            node.run(); // last, so that an earlier failure leaves only storage and transport to close
+            executed.set(true); // the first threads may execute commands even if a later thread fails to start
+            node.run(); // the last step, so that an earlier failure leaves only storage and transport to close
         } catch (Throwable failure) {
             release(failure, node::close);
             if (node.status().port() != 0) { // otherwise the transport was not started, or another node started it

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects the reuse of a state machine instance within this process. A start replays the journal, so an instance that
- * an earlier start has used would apply commands twice. A state machine with its own store reports its position, and is
- * rejected only while a running node uses it. Instances are referenced weakly. Thread-safe.
+ * an earlier start has used would apply commands twice. A state machine with its own store reports the last slot that
+ * it has applied, so it can be reused. Such a state machine is rejected only while a running node uses it. Instances
+ * are referenced weakly. Thread-safe.
  */
 final class StateMachineReuseCheck {
 

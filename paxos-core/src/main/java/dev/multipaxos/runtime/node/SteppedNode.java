@@ -20,7 +20,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A node without threads, for simulations. Its owner decides when each job runs. It runs the same code as {@link
+ * A node without threads, for simulations. Its owner decides when each job runs. The node runs the same code as {@link
  * NodeRuntime}, except that it never blocks. To simulate a crash, discard the node. An exception from any step stops
  * the node permanently.
  *
@@ -42,7 +42,7 @@ public final class SteppedNode<C, R> {
     /**
      * Opens the storage, replays its contents, and starts the transport.
      *
-     * @return the node, which does nothing until it is stepped
+     * @return the node, which does nothing until its owner runs its jobs
      * @throws StorageException if the storage cannot be opened or read
      * @throws IOException if the transport cannot start
      */
@@ -99,7 +99,7 @@ public final class SteppedNode<C, R> {
 
     // ---- the loop
 
-    /** {@return whether events are waiting for a turn of the loop} */
+    /** {@return whether events are waiting for a turn (an iteration) of the event loop} */
     public boolean hasMail() {
         return parts.mailbox().hasMail();
     }
@@ -123,6 +123,7 @@ public final class SteppedNode<C, R> {
 
     /**
      * Appends the pending records. {@link #sync} must be called before the next write.
+     *
      * @throws StorageException if the records cannot be written
      */
     public void write() throws StorageException {
@@ -130,7 +131,7 @@ public final class SteppedNode<C, R> {
     }
 
     /**
-     * Syncs the written records, if any operation is waiting for that.
+     * Syncs the written records, if any operation is waiting for them to become durable.
      *
      * @throws StorageException if the sync fails
      */
@@ -139,7 +140,8 @@ public final class SteppedNode<C, R> {
     }
 
     /**
-     * Notifies the storage that no writes are pending. Repeat the call periodically, so that it can detect freed space.
+     * Notifies the storage that no writes are pending. Repeat the call periodically, so that the storage can detect
+     * freed space.
      *
      * @throws StorageException if the storage fails
      */
@@ -210,7 +212,10 @@ public final class SteppedNode<C, R> {
         return parts.driver().parked() > 0;
     }
 
-    /** {@return whether the storage may vote} During bootstrap, the other initial members must confirm it first. */
+    /**
+     * {@return whether the node may vote with this storage} During bootstrap, the other initial members must first
+     * confirm the storage id.
+     */
     public boolean isConfirmed() {
         return parts.loop().isConfirmed();
     }

@@ -33,6 +33,7 @@ public final class Address {
 
     /**
      * Validates an address. Port 0 is allowed.
+     *
      * @return a sentence that explains how to correct the address; empty if it is valid
      */
     public static String problem(String text) {
@@ -67,8 +68,9 @@ public final class Address {
     }
 
     /**
-     * Finds an invisible character, as often occurs in text from a file or web page. It would be resolved as part of
-     * the host name.
+     * Finds an invisible character. Such characters often occur in text from a file or web page, and would be treated
+     * as part of the host name.
+     *
      * @return the end of a sentence about the text; empty if there is no such character
      */
     public static String invisibleCharacterProblem(String text) {
@@ -92,7 +94,9 @@ public final class Address {
 
     /**
      * Validates an address that other nodes connect to.
-     * @return the same as {@link #problem}, except that port 0 is invalid
+     *
+     * @return a sentence that explains how to correct the address; empty if it is valid. Unlike {@link #problem}, this
+     *     method rejects port 0
      */
     public static String remoteProblem(String text) {
         String problem = problem(text);

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 
 /**
  * Tracks the known addresses of nodes and connects to them. An address is only a hint: the node that responds there
- * must identify itself in the handshake. The address from a node's latest run takes precedence. Owned by the event
- * loop, except for {@link #members}.
+ * must identify itself in the handshake. If several addresses are reported for a node, the address from that node's
+ * most recent start takes precedence. Owned by the event loop, except for {@link #members}.
  */
 public final class AddressBook {
     private static final Logger LOG = NodeLog.of(AddressBook.class);
@@ -32,6 +32,7 @@ public final class AddressBook {
 
     /**
      * Creates an address book.
+     *
      * @param self this node's contact
      * @param register the membership according to the log
      */
@@ -42,7 +43,7 @@ public final class AddressBook {
         contacts.put(self.node(), self);
     }
 
-    /** Connects to all known nodes once the transport has started. */
+    /** Connects to all known nodes. Called after the transport has started. */
     public void begin() {
         begun = true;
         contacts.values().forEach(this::connectTo);
@@ -72,7 +73,8 @@ public final class AddressBook {
     }
 
     /**
-     * {@return whether a member's address changed since the last call} If so, it must be persisted for the next start.
+     * {@return whether a member's address changed since the last call} If so, the new address must be persisted for the
+     * next start.
      */
     public boolean takeMoved() {
         boolean was = moved;
@@ -93,8 +95,8 @@ public final class AddressBook {
     }
 
     /**
-     * Handles a membership change by no longer connecting to removed members. An existing connection stays open, so
-     * that the member can learn of its removal.
+     * Handles a membership change. This node stops making connections to removed members. An existing connection stays
+     * open, so that the member can learn of its removal.
      */
     public void follow(Register now, Set<Integer> connected) {
         register = now;
@@ -116,7 +118,7 @@ public final class AddressBook {
         }
     }
 
-    /** Reconnects to peers that are connected but silent. The new handshake may reveal the cause. */
+    /** Reconnects to peers that are connected but silent. The new handshake may reveal why a peer is silent. */
     public void reconnect(Set<Integer> silent) {
         for (int node : silent) {
             String address = connectedAddresses.get(node);

@@ -14,12 +14,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps a newly formatted storage from voting, promising and campaigning until a majority of the <i>other</i> initial
- * members have durably recorded it as this node's first storage ({@code docs/internals/protocol.md} §8, Identity). At
- * most one storage per node can pass this barrier, so a wiped disk or a duplicate process cannot vote again where the
- * first storage has voted.
- * <p>The protocol core is not invoked until the wait ends. The end is recorded in the journal, so each storage waits
- * only once. Owned by the event loop.
+ * Makes a node with a new data directory wait before it votes, promises or starts an election. The wait ends when a
+ * majority of the <i>other</i> initial members have durably recorded the directory's storage id as this node's first
+ * storage id ({@code docs/internals/protocol.md} §8, Identity). At most one data directory per node can pass this
+ * barrier. A node with a wiped disk, or a duplicate process, therefore cannot vote again in slots in which the original
+ * node has voted.
+ * <p>The protocol core is not invoked until the wait ends. The end of the wait is recorded in the journal, so a node
+ * waits only once for each data directory. Owned by the event loop.
  */
 public final class BootstrapBarrier {
     private static final Logger LOG = NodeLog.of(BootstrapBarrier.class);
@@ -35,7 +36,8 @@ public final class BootstrapBarrier {
     private int agreed; // The number of initial members that have confirmed this storage.
 
     private boolean over;
-    private boolean enough; // Whether enough members have confirmed. The record may not be durable yet.
+    // Whether enough members have confirmed. The journal record that ends the wait may not be durable yet.
+    private boolean enough;
     private volatile List<Integer> awaited;
     private long askedNanos;
     private long loggedNanos;
@@ -43,7 +45,8 @@ public final class BootstrapBarrier {
 
     /**
      * Starts the wait.
-     * @param asks asks an initial member whether it has durably recorded this storage
+     *
+     * @param asks asks an initial member whether it has durably recorded this node's storage id
      * @param confirmed whether the journal records that the wait has ended
      * @param askNanos the retry interval for members that have not responded
      */
@@ -64,21 +67,21 @@ public final class BootstrapBarrier {
     }
 
     /**
-     * Requires a majority, so that two storages of one node cannot both reach it. A single initial member needs no
-     * confirmation.
+     * Requires a majority, so that two data directories of one node cannot both be confirmed. If the cluster has only
+     * one initial member, that member needs no confirmation.
      */
     private static int needed(int others) {
         return others == 0 ? 0 : others / 2 + 1;
     }
 
-    /** {@return whether this storage may vote} */
+    /** {@return whether the wait is over, so that this node may vote} */
     public boolean isOver() {
         return over;
     }
 
     /**
-     * {@return the initial members that have not confirmed this storage, ascending; empty once it may vote} Any thread
-     * may call this.
+     * {@return the initial members that have not confirmed this storage, ascending; empty once this node may vote} Any
+     * thread may call this.
      */
     public List<Integer> awaited() {
         return awaited;
@@ -120,10 +123,13 @@ public final class BootstrapBarrier {
     }
 
     /**
-     * Decides whether a peer's permanent refusal of this storage stops the node. A report of a stale copy always does,
-     * because the peer has observed it. A report of a different storage from one initial member does so only before
-     * this storage is confirmed. Afterwards a majority knows this storage as the first, so the refusing peer must have
-     * met a duplicate. For a node that is not an initial member, such a report is always based on the log.
+     * Decides whether the node must stop after a peer has permanently refused its data directory. If the peer reports
+     * that the directory is an old copy, the node always stops, because the peer has observed a later state of the
+     * directory. If the peer reports that it knows this node by a different storage id, an initial member stops only if
+     * its own storage id is not confirmed yet. After the confirmation, a majority knows this storage id as the node's
+     * first, so the refusing peer must have met a duplicate process. A node that is not an initial member always stops
+     * on such a report, because the report is then based on the log.
+     *
      * @param refusal the peer's refusal, which refers to this storage
      * @return the exception that stops the node; null if the node continues
      */
@@ -135,7 +141,7 @@ public final class BootstrapBarrier {
         if (cause == Cause.REMOVED) { // Peers report a removal only after reading it in the log.
             return removed(identity.node(), " The other member reported: " + fact(refusal));
         }
-        // The log names the other storage.
+        // The log records a different storage id for this node.
         if (cause == Cause.ANOTHER_STORAGE && !identity.isFounder(identity.node())) {
             return new StorageRefused(
                     Reason.LOST_MEMORY,
@@ -178,7 +184,10 @@ public final class BootstrapBarrier {
                         + " directory and a new node id, by join(…), and add that node." + detail);
     }
 
-    /** {@return the first sentence of a refusal, without its advice, which would duplicate the advice given here} */
+    /**
+     * {@return the first sentence of a refusal} The rest of the refusal is advice, which would duplicate the advice
+     * that this class gives.
+     */
     private static String fact(Hello.Refusal refusal) {
         return refusal.reason().split("\\. ", 2)[0];
     }

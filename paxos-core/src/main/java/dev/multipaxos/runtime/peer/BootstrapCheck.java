@@ -24,9 +24,11 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The stored bootstrap configuration, together with the one configured for this start. Equivalent configurations may be
- * spelled differently. The exact bytes of the stored record determine the cluster's identity.
- * @param record the stored configuration, or the configured one if the storage is new
+ * Holds two bootstrap configurations (founding records) for comparison: the stored configuration and the configuration
+ * that was given for this start. Equivalent configurations may spell an address differently. The exact bytes of the
+ * stored record determine the cluster's identity.
+ *
+ * @param record the stored configuration, or the configuration of this start if the storage is new
  * @param encoded the stored encoding of {@code record}
  * @param configured the configuration of this start
  * @param asWritten the configuration of this start, with addresses exactly as they were given
@@ -36,6 +38,7 @@ public record BootstrapCheck(
 
     /**
      * Reads the bootstrap configuration from the storage, which is not open yet.
+     *
      * @throws StorageException if the storage cannot be read
      */
     public static BootstrapCheck of(NodeSettings<?, ?> settings) throws StorageException {
@@ -48,7 +51,8 @@ public record BootstrapCheck(
         BootstrapConfig asWritten = configured(settings);
         Bytes stored = settings.storage().foundingRecord();
         if (stored == null) {
-            // This storage compares the records itself. Earlier versions stored addresses as given.
+            // This storage implementation does not return its founding record, and compares the records itself. Earlier
+            // versions stored addresses as given.
             return of(asWritten);
         }
         BootstrapConfig configured = withAddresses(asWritten, Address::plain);
@@ -71,7 +75,10 @@ public record BootstrapCheck(
         }
     }
 
-    /** Prevents a host from starting on a single node's storage, and vice versa. */
+    /**
+     * Prevents a host from starting on the data directory of a standalone node, and a standalone node from starting on
+     * the data directory of a host.
+     */
     private static void checkKind(NodeSettings<?, ?> settings, BootstrapConfig stored) throws StorageException {
         boolean isHosts = stored.group() == BootstrapConfig.CATALOG;
         if (isHosts != (settings.group() == BootstrapConfig.CATALOG)) {
@@ -83,7 +90,7 @@ public record BootstrapCheck(
         }
     }
 
-    /** A joining node has no bootstrap configuration of its own, so it adopts the cluster's. */
+    /** A joining node has no bootstrap configuration of its own, so it adopts the cluster's configuration. */
     private static BootstrapCheck found(Bytes encoded) {
         try {
             BootstrapConfig record = BootstrapConfigCodec.decode(encoded);
@@ -124,7 +131,7 @@ public record BootstrapCheck(
     }
 
     /**
-     * Computes the feature levels that a node supports. Size limits are included only if they exceed those of the
+     * Computes the feature levels that a node supports. Size limits are included only if they exceed the limits in the
      * founding record.
      */
     public static FeatureLevels levels(NodeSettings<?, ?> settings, BootstrapConfig founded) {
@@ -137,8 +144,8 @@ public record BootstrapCheck(
     }
 
     /**
-     * {@return whether the configured record matches the stored one except for larger limits} The cluster adopts those
-     * limits once all members have them.
+     * {@return whether the configured record matches the stored record except for larger limits} The cluster adopts the
+     * larger limits once all members are configured with them.
      */
     public boolean raisesLimits() {
         return hasNoLess(record, configured) && matchesConfigured(withLimitsOf(record, configured));
@@ -170,7 +177,8 @@ public record BootstrapCheck(
     }
 
     private boolean matchesConfigured(BootstrapConfig candidate) {
-        boolean alone = record.members().size() == 1; // No node connects to a single member.
+        // If there is only one member, no node connects to it, so its address is ignored.
+        boolean alone = record.members().size() == 1;
         return alone ? meanTheSame(record, candidate, address -> "") : meanTheSame(record, candidate);
     }
 
@@ -184,10 +192,12 @@ public record BootstrapCheck(
     }
 
     /**
-     * Chooses the corrected founding record for a storage that has never voted. Earlier versions stored addresses as
-     * given. If this node has met peers under that spelling, it keeps the spelling, because those peers may have voted
-     * and cannot change theirs.
-     * @param met the peers that this storage has met, with their clusters
+     * Chooses the corrected founding record for a node that has never voted. Earlier versions stored addresses as they
+     * were given, without normalizing them. If this node has connected to peers whose founding record has that
+     * unnormalized spelling, this node keeps the spelling. Those peers may have voted, in which case they cannot change
+     * their founding record.
+     *
+     * @param met the peers that are recorded in this node's journal, each with its cluster id
      * @return the configuration of this start; this object if no correction is needed
      */
     public BootstrapCheck corrected(Collection<PeerStorageRecord> met) {
@@ -207,7 +217,10 @@ public record BootstrapCheck(
         return differences(record, "at bootstrap", configured, "now");
     }
 
-    /** {@return the exception for a storage that has voted and does not match the configured record} */
+    /**
+     * {@return the exception for a node that has already voted and whose stored record does not match the configured
+     * record}
+     */
     public StorageException refusal(int node) {
         return new StorageException(
                 StorageException.Code.FOREIGN,
@@ -220,6 +233,7 @@ public record BootstrapCheck(
 
     /**
      * Lists every setting in which two founding records differ, with both values.
+     *
      * @param atOne the label for the values of {@code one}
      * @param atOther the label for the values of {@code other}
      * @return for instance {@code Limits.alpha 512 at node 2, 1024 at node 1}

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Raises the cluster's feature levels through the log. This happens once this node leads, needs higher levels than the
- * log records, and every member has announced support for them in its current run. Owned by the event loop.
+ * Raises the cluster's feature levels through the log. The levels are raised when three conditions hold: this node
+ * leads, this node needs higher levels than those recorded in the log, and every member has announced support for the
+ * higher levels since it last started. Owned by the event loop.
  */
 public final class FeatureLevelUpgrade {
     private static final Logger LOG = NodeLog.of(FeatureLevelUpgrade.class);
@@ -38,9 +39,11 @@ public final class FeatureLevelUpgrade {
 
     /**
      * Creates an instance.
+     *
      * @param identity this node and its supported levels
-     * @param batchBytes the size at which this node closes a batch
-     * @param frameOverheadBytes the maximum that members put into a frame in addition to the largest value
+     * @param batchBytes the size at which this node stops adding commands to a batch
+     * @param frameOverheadBytes the maximum number of bytes that members put into a frame in addition to the largest
+     *     value
      * @param agreed the levels recorded in the log
      * @param usesEvents whether the state machine needs {@link FeatureLevels#EVENTS}
      * @param handshake provides the levels that the other members announced
@@ -86,7 +89,7 @@ public final class FeatureLevelUpgrade {
         return ofHosts == null ? FeatureLevels.NONE : ofHosts.now().raisedTo(FeatureLevels.EVENTS);
     }
 
-    /** Forgets the proposed levels, which may never be chosen. */
+    /** Forgets the proposed levels, because after a leader change the proposal may never be chosen. */
     public void leaderChanged() {
         proposed = FeatureLevels.NONE;
         due = true;
@@ -156,9 +159,9 @@ public final class FeatureLevelUpgrade {
     }
 
     /**
-     * The library level is raised only when a feature needs it. A state machine that uses events may be newer than
-     * those of members that are not upgraded yet and could not handle events. All members must therefore reach its
-     * version first.
+     * The library level is raised only when a feature needs it. This node's state machine may use events while other
+     * members still run an older state machine that cannot handle them. Events are therefore enabled only after all
+     * members have reached this node's application version.
      */
     private FeatureLevels wanted(FeatureLevels common) {
         boolean events = usesEvents
@@ -175,8 +178,8 @@ public final class FeatureLevelUpgrade {
     }
 
     /**
-     * {@return the levels that all members support; {@link FeatureLevels#NONE} if one is offline or does not support
-     * raising levels}
+     * {@return the levels that all members support; {@link FeatureLevels#NONE} if any member is offline or does not
+     * support raising levels}
      */
     private FeatureLevels common(FeatureLevels known) {
         Set<Integer> reached = connected.get();
@@ -197,8 +200,9 @@ public final class FeatureLevelUpgrade {
     }
 
     /**
-     * Checks that, when members have different limits, the smallest frame holds the largest message that the member
-     * with the highest limits may send: its largest value plus the data that precedes it in a frame.
+     * Checks that the largest message of any member fits within the smallest frame limit of any member. This matters
+     * when members have different limits. The largest message consists of the largest value plus the data that precedes
+     * that value in a frame.
      */
     private boolean fitsInFrame(FeatureLevels levels) {
         int largest = Math.max(identity.valueBytes(levels), batchBytes);
@@ -209,7 +213,7 @@ public final class FeatureLevelUpgrade {
         return levels + (usesEvents && !levels.covers(FeatureLevels.EVENTS) ? ", and a library without timers" : "");
     }
 
-    /** Logs the members that block the upgrade, whenever they change. */
+    /** Logs the members that block the upgrade. The message is repeated only when that list changes. */
     private void logBlockingMembers(FeatureLevels raised) {
         TreeMap<Integer, String> missing = new TreeMap<>();
         if (!raised.covers(identity.levels())) {

@@ -25,11 +25,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which peers may connect to this node, and validates their frames. A peer is <i>pinned</i> to the storage with
- * which it first connects, and its messages are ignored until that pin is durable. A peer that returns with a different
- * storage, or a stale copy of the pinned one, is refused permanently, because a node that lost its durable state must
- * not vote as if it still had it. A peer that lacks the feature levels that the log requires, or is about to require,
- * is refused until it supports them. Thread-safe.
+ * Decides which peers may connect to this node, and validates their frames. When a peer first connects, this node
+ * records the storage id of the peer's data directory. That record is called a <i>pin</i>, and the peer's messages are
+ * ignored until the pin is durable. A peer that returns with a different data directory, or with a stale copy of the
+ * pinned directory, is refused permanently, because a node that lost its durable state must not vote as if it still had
+ * it. A peer is also refused for as long as it lacks the feature levels that the log requires or is about to require.
+ * Thread-safe.
  */
 public final class Handshake {
 
@@ -38,12 +39,13 @@ public final class Handshake {
     private final Map<Integer, KnownStorage> storages = new ConcurrentHashMap<>();
     private volatile Register members;
     private boolean borrows; // Whether another node on this host verifies and records peer storages. Loop only.
-    private boolean contactRecorded; // Whether the journal records a peer contact since the restart point. Loop only.
+    // Whether the journal shows contact with a peer since the last RestartPoint was set. Loop only.
+    private boolean contactRecorded;
     private volatile FeatureLevels required =
             FeatureLevels.NONE; // This field and the next are written under this object's lock.
     private volatile Set<Integer> lagging = Set.of(); // The peers that are below the required levels.
 
-    /** Creates the handshake logic of a node whose members never change. */
+    /** Creates the handshake logic of a node in a cluster whose members never change. */
     public Handshake(NodeIdentity identity) {
         this(
                 identity,
@@ -55,6 +57,7 @@ public final class Handshake {
 
     /**
      * Creates the handshake logic of a node.
+     *
      * @param members the membership according to the log
      * @param instanceId supplies the current {@link InstanceId}, on any thread
      */
@@ -75,8 +78,8 @@ public final class Handshake {
     }
 
     /**
-     * Records that a peer's pin is durable. Ignores pins from another cluster, made before this storage was
-     * bootstrapped again.
+     * Records that a peer's pin is durable. Ignores pins that belong to another cluster. Such pins were made before
+     * this data directory was bootstrapped again.
      */
     public void pinned(PeerStorageRecord peer) {
         if (peer.cluster() == 0 || peer.cluster() == identity.cluster()) {
@@ -85,9 +88,9 @@ public final class Handshake {
     }
 
     /**
-     * Returns the known state of a node's storage. An initial member is pinned to its first storage until the log names
-     * a storage for it. For other nodes only the log decides, so that meeting a duplicate first does not cause the
-     * legitimate storage to be refused.
+     * Returns the known state of a node's storage. An initial member is pinned to its first storage id until the log
+     * records a storage id for that member. For any other node, only the log determines the storage id. Otherwise, if a
+     * duplicate of such a node connected first, the legitimate node would be refused.
      */
     private KnownStorage known(int node, long storageId) {
         boolean pinned = identity.isFounder(node) && members.storage(node) == 0;
@@ -99,7 +102,9 @@ public final class Handshake {
     }
 
     /**
-     * Reuses, for a peer, the storage information that another node on this host has about the peer's host.
+     * Takes a peer's storage information from another node on this host. That node has already admitted the peer's
+     * host.
+     *
      * @param node the peer
      * @param judge the handshake that admitted the peer's host
      * @param host the id of the peer's host
@@ -118,7 +123,8 @@ public final class Handshake {
 
     /**
      * Returns the record to persist for an admitted peer. The caller must write it, because it is returned only once.
-     * @return the record; null if the persisted one is recent enough
+     *
+     * @return the record; null if the persisted record is recent enough
      */
     @Nullable
     public PeerStorageRecord recordToPersist(int node) {
@@ -127,7 +133,8 @@ public final class Handshake {
             return null;
         }
         PeerStorageRecord recordToPersist = storage.recordToPersist();
-        if (!contactRecorded) { // Any record makes the next start set a new restart point.
+        // Any peer record shows contact with a peer, which makes the next start set a new RestartPoint.
+        if (!contactRecorded) {
             contactRecorded = true;
             return recordToPersist == null ? storage.peerStorageRecord() : recordToPersist;
         }
@@ -141,6 +148,7 @@ public final class Handshake {
 
     /**
      * Builds this node's handshake message.
+     *
      * @param node the receiver; 0 if not known yet
      * @param position this node's durable journal position
      */
@@ -149,8 +157,9 @@ public final class Handshake {
     }
 
     /**
-     * Validates a handshake message, and pins the storage of a member that connects for the first time. The receiver of
-     * a permanent refusal interprets it with {@link #exclusion}.
+     * Validates a handshake message, and pins the storage of a member that connects for the first time. A node that
+     * receives a permanent refusal uses {@link #exclusion} to interpret the refusal.
+     *
      * @param expectedPeer the node that this node connected to, or 0 for an inbound connection
      * @param remote the remote address
      * @param bytes the handshake message
@@ -185,8 +194,9 @@ public final class Handshake {
     }
 
     /**
-     * Checks whether a member has a newly formatted storage whose founding record differs only in having larger limits.
-     * Such a member has lost its storage and does not belong to another cluster.
+     * Checks whether a member has a newly formatted data directory whose founding record differs from this node's
+     * record only in having larger limits. Such a member is treated as having lost its data, rather than as belonging
+     * to another cluster.
      */
     private boolean isBootstrappedAgain(Hello.Member member) {
         KnownStorage known = storages.get(member.from());
@@ -218,7 +228,9 @@ public final class Handshake {
         long named = members.storage(member.from());
         KnownStorage known = known(member.from(), named == 0 ? member.storageId() : named);
         if (known.storageId() != member.storageId() && named == 0 && !members.isMember(identity.node())) {
-            return refused( // A non-member may have the wrong directory itself, so it does not exclude a member.
+            // This node is not a member and may have the wrong directory itself, so it does not refuse a member
+            // permanently.
+            return refused(
                     remote,
                     "node " + member.from() + " has storage " + hex(member.storageId()) + ", but node "
                             + identity.node() + ", which is not a member, knows it by " + hex(known.storageId())
@@ -249,7 +261,8 @@ public final class Handshake {
         }
         known.canRead(member.bootCount(), member.levels(), member.instanceId());
         noteLagging();
-        return member.levels().covers(required) // Read after noteLagging; mayRequire uses the opposite order.
+        // Read "required" only after noteLagging. mayRequire uses the opposite order: it sets "required" first.
+        return member.levels().covers(required)
                 ? Verdict.peer(member.from())
                 : refused(remote, "node " + member.from() + " " + ClusterFeatureLevels.lack(member.levels(), required));
     }
@@ -274,8 +287,9 @@ public final class Handshake {
     }
 
     /**
-     * {@return whether a peer's state is known to come from this cluster's log} The peer must have verified its store,
-     * and may lack an instance id only if this node does, too.
+     * {@return whether a peer's state is known to come from this cluster's log} The peer must run a version that checks
+     * which cluster its state machine's store belongs to. The peer must also have an instance id, unless this node has
+     * no instance id either.
      */
     public boolean hasVerifiedState(int node) {
         KnownStorage storage = storages.get(node);
@@ -304,8 +318,9 @@ public final class Handshake {
     }
 
     /**
-     * Raises the levels that peers must support, unless a member has since reconnected without them. Non-members, which
-     * may never become members, do not block the change.
+     * Raises the levels that peers must support, unless a member has meanwhile reconnected without support for these
+     * levels. Non-members do not block the change, because they might never become members.
+     *
      * @return false if a member lacks the levels, in which case the required levels are unchanged
      */
     public synchronized boolean mayRequire(FeatureLevels levels) {
@@ -329,7 +344,9 @@ public final class Handshake {
     }
 
     /**
-     * Checks whether a handshake message permanently refuses this storage at its current boot count.
+     * Checks whether a handshake message permanently refuses this node's storage. The refusal must specify the current
+     * boot count (the number of times that the storage has been opened).
+     *
      * @param bytes the untrusted handshake message
      * @return the refusal; null if the message is not a permanent refusal, or refers to another node, storage or run
      */
@@ -421,7 +438,10 @@ public final class Handshake {
         return "it asks for group " + group + ", this node serves group " + identity.group();
     }
 
-    /** Describes a founding record mismatch in words that are true for both nodes, because both log it. */
+    /**
+     * Describes a founding record mismatch in words that are true for both nodes, because both nodes log the
+     * description.
+     */
     private String bootstrapMismatch(Hello.Member member) {
         BootstrapConfig theirs;
         try {
@@ -455,6 +475,7 @@ public final class Handshake {
 
     /**
      * Validates a frame's envelope, and records the sender's journal position.
+     *
      * @param node the node that the connection belongs to
      * @return null if the frame is accepted, otherwise the reason for rejecting it
      */

@@ -6,15 +6,15 @@ import dev.multipaxos.wire.stored.RestartPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity and observed progress of a peer's storage. The boot count rises with every run and the durable position
- * never decreases. A storage that starts a run below the observed values has therefore lost data that its node
- * acknowledged. Thread-safe.
+ * The identity and observed progress of a peer's storage. The boot count rises each time the peer starts, and the
+ * durable position of the peer's journal never decreases. If the peer starts with lower values than this node has
+ * observed, the peer has therefore lost data that it acknowledged. Thread-safe.
  */
 final class KnownStorage {
 
     /**
-     * The number of bytes that a peer writes before its position is persisted again. Progress since the last record is
-     * forgotten if this node restarts.
+     * The number of bytes by which a peer's journal must grow before this node persists the peer's position again. If
+     * this node restarts, it forgets the progress that it has not persisted.
      */
     static final long NOTED_EVERY_BYTES = 1 << 20;
 
@@ -23,14 +23,15 @@ final class KnownStorage {
     private final long storageId;
 
     // The following fields are guarded by this.
-    private boolean durable; // Whether the pin is on this node's disk.
+    private boolean durable; // Whether the peer's storage id is recorded on this node's disk.
     private long bootCount; // The boot count of the latest observed run.
     private long lifeId; // The id of that run, or 0 if unknown.
-    private long restartToken; // The token of that run's restart point, or 0 if unknown.
+    private long restartToken; // The token of that run's RestartPoint, or 0 if unknown.
     private FeatureLevels levels = FeatureLevels.NONE; // The levels last announced in that run.
     private long instanceId; // The instance id from the last handshake in that run.
     private long position; // The highest position observed in any run.
-    private long positionBefore; // The highest position observed before the latest run, which cannot start lower.
+    // The highest position observed before the latest run. That run cannot start at a lower position.
+    private long positionBefore;
     private boolean noted; // Whether a record was returned for writing.
     private long notedBootCount;
     private long notedPosition;
@@ -49,7 +50,7 @@ final class KnownStorage {
         return durable;
     }
 
-    /** Records that a pin is durable on this node's disk. */
+    /** Notes that the record of the peer's storage is durable on this node's disk. */
     synchronized void noted(PeerStorageRecord peerStorageRecord) {
         durable = true;
         noted = true;
@@ -64,12 +65,15 @@ final class KnownStorage {
 
     /**
      * Checks the state announced in a handshake against earlier runs of the storage. Positions within one run are not
-     * compared, because a run has several connections and a handshake may be older than frames seen since.
+     * compared, because a run has several connections and a handshake on one connection may be older than frames
+     * already received on another connection.
+     *
      * @param life the boot count
      * @param id a number unique to the run, or 0; two runs with equal boot counts and different ids reveal a copied
      *     storage
      * @param at the durable position
-     * @param point the restart point; null if the peer runs an earlier version
+     * @param point the state of the peer's storage at its first start after its last contact with another node; null if
+     *     the peer runs an earlier version
      * @return null if the state is plausible, otherwise the observation that contradicts it
      */
     synchronized @Nullable String problem(long life, long id, long at, @Nullable RestartPoint point) {
@@ -100,7 +104,10 @@ final class KnownStorage {
         return null;
     }
 
-    /** A new restart point is set by a start after every run observed here, so it cannot precede any of them. */
+    /**
+     * The peer sets a new restart point at its first start after it has had contact with another node. A new restart
+     * point must therefore be later than every run that this node has observed.
+     */
     private @Nullable String problem(RestartPoint point) {
         if (point.token() == restartToken) {
             return null;
@@ -132,7 +139,7 @@ final class KnownStorage {
         return levels;
     }
 
-    /** {@return the instance id in its node's last handshake} */
+    /** {@return the instance id from the peer's last handshake} */
     synchronized long instanceId() {
         return instanceId;
     }

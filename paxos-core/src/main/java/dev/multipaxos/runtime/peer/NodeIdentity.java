@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The identity of a node during one run.
+ *
  * @param node the node's id
  * @param cluster the cluster id, derived from the founding record
  * @param founding the bootstrap configuration
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param bootCount how many times the storage was opened
  * @param lifeId a number unique to this run
  * @param levels the feature levels that the node supports
- * @param contact the node's address and attributes; the address is empty if the one in the founding record applies
- * @param restartPoint lets peers detect a stale copy of the storage; null if they have only the boot count
+ * @param contact the node's address and attributes; the address is empty if the address in the founding record applies
+ * @param restartPoint lets peers detect a stale copy of the storage; null if peers must rely on the boot count alone
  */
 public record NodeIdentity(
         int node,

@@ -16,13 +16,16 @@ public interface PeerEvents {
     /** A client has disconnected. */
     void onClientClosed(long connection);
 
-    /** A member completed the handshake, which includes its address. Its storage state may need to be persisted. */
+    /**
+     * A member has completed the handshake, in which it reported its address. This node may need to persist the state
+     * of that member's storage.
+     */
     void onHandshakeCompleted(PeerGate.HandshakeCompleted member);
 
-    /** A queried node has reported node addresses. */
+    /** A node has responded to a query with the addresses of the nodes that it knows. */
     void onContacts(List<Contact> contacts);
 
-    /** A member has permanently refused this storage. */
+    /** A member has permanently refused this node's data directory. */
     void onExcluded(Hello.Refusal refusal);
 
     /** A member connected or disconnected. */

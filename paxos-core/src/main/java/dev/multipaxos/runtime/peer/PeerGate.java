@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The node's receiver for the transport. Performs handshakes and puts incoming frames into the mailbox. Called on the
- * transport's threads.
+ * Receives the node's incoming traffic from the transport. Performs handshakes and puts incoming frames into the
+ * mailbox. Called on the transport's threads.
  */
 public final class PeerGate implements Transport.Receiver {
 
@@ -44,7 +44,10 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
-    /** A peer completed the handshake, which includes its address. Its storage state may need to be persisted. */
+    /**
+     * A peer has completed the handshake, in which it reported its address. This node may need to persist the state of
+     * that peer's storage.
+     */
     public record HandshakeCompleted(Hello.Member hello) implements LoopEvent<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
@@ -52,7 +55,7 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
-    /** A queried node has reported node addresses. */
+    /** A node has responded to a query with the addresses of the nodes that it knows. */
     public record Described(List<Contact> contacts) implements LoopEvent<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
@@ -60,7 +63,7 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
-    /** A peer has permanently refused this storage. */
+    /** A peer has permanently refused this node's data directory. */
     record Excluded(Hello.Refusal refusal) implements LoopEvent<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {

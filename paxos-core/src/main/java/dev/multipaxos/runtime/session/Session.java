@@ -4,8 +4,9 @@ import dev.multipaxos.bytes.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's entry in {@link Sessions}. It holds a floor and the results at or above the floor, indexed by sequence
- * number modulo the capacity.
+ * One client's entry in {@link Sessions}. The entry holds the floor, which is the lowest sequence number whose result
+ * is still kept. It also holds the results at or above the floor, in an array that is indexed by sequence number modulo
+ * the array's capacity.
  */
 final class Session {
     private static final int CAPACITY_MIN = 16;
@@ -15,12 +16,15 @@ final class Session {
     long place;
 
     /**
-     * How often a leader has renewed the session after an outage since its client last used it. Not replicated: it only
-     * guides what this member proposes as a leader.
+     * The number of times that a leader has renewed the session after an outage, counted since the client last used the
+     * session. The count is not replicated. It affects only the proposals that this member makes as a leader.
      */
     int graces;
 
-    /** How long the client was inactive before those renewals while the cluster was available. Not replicated. */
+    /**
+     * How long the client was inactive before the renewals that {@link #graces} counts. Only time in which the cluster
+     * was available is included. Not replicated.
+     */
     long silentMillis;
 
     /** The neighbors of this session in {@link SessionsByUse}. */
@@ -32,7 +36,7 @@ final class Session {
 
     long floor = 1;
 
-    /** The accounted size of the results, including {@link Sessions#ANSWER_OVERHEAD_BYTES} for each. */
+    /** The total size of the results, counting an additional {@link Sessions#ANSWER_OVERHEAD_BYTES} for each result. */
     long bytes;
 
     @Nullable
@@ -54,7 +58,7 @@ final class Session {
     /** {@return how many entries an acknowledgement frees; 0 if it is older than an earlier acknowledgement} */
     private int placesBelow(long acknowledged) {
         return (int)
-                // compared as long, because it may be far below the floor
+                // compared as long, because the acknowledged number may be far below the floor
                 Math.max(0, Math.min(acknowledged - floor, answers.length));
     }
 
@@ -101,7 +105,10 @@ final class Session {
         bytes += answer.length() + Sessions.ANSWER_OVERHEAD_BYTES;
     }
 
-    /** Copies a result that is a slice, so that a few bytes do not retain a large array such as the command's. */
+    /**
+     * Copies a result that is a slice, so that a few bytes do not keep a large array in memory, such as the array that
+     * holds the command.
+     */
     private static Bytes own(Bytes answer) {
         return answer.length() == answer.array().length ? answer : Bytes.wrap(answer.toArray());
     }

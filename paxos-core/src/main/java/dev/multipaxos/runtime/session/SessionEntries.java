@@ -15,13 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Represents the session table as key-value entries, for a state machine that stores them with its own state. Only the
- * entries that a slot changed are reported. Numbers are big-endian.
- * <table>
- * <caption>Entries</caption>
- * <tr><th>key</th><th>value</th></tr>
- * <tr><td>{@code t}</td><td>log time, 8 bytes</td></tr>
- * <tr><td>{@code s}, session id 8</td><td>last use 8, floor 8, place in the order of last use 8</td></tr>
- * <tr><td>{@code a}, session id 8, sequence 8</td><td>the result</td></tr>
+ * entries that a slot changed are reported. Numbers are big-endian. The floor is the lowest sequence number whose
+ * result is kept. <table> <caption>Entries</caption> <tr><th>key</th><th>value</th></tr> <tr><td>{@code t}</td><td>log
+ * time, 8 bytes</td></tr> <tr><td>{@code s}, session id 8</td><td>the time of last use, the floor, and the place in the
+ * order of last use; 8 bytes each</td></tr> <tr><td>{@code a}, session id 8, sequence 8</td><td>the result</td></tr>
  * </table>
  * <p>Owned by the apply thread.
  */
@@ -69,6 +66,7 @@ final class SessionEntries {
 
     /**
      * Rebuilds a session table.
+     *
      * @param entries all entries of a store, in any order
      * @throws WireException if the entries are malformed or inconsistent
      */

@@ -6,11 +6,13 @@ import dev.multipaxos.Timing;
 /**
  * The parameters of the session table. They affect the replicated state: members with different values would diverge,
  * so applications cannot configure them.
+ *
  * @param timeoutMillis how long a session lives without a command, in milliseconds of log time
- * @param window how far a session's newest command may be ahead of its oldest pending one; a power of two
+ * @param window how many sequence numbers a session's newest command may be ahead of its oldest pending command; a
+ *     power of two
  * @param sessionsMax the maximum number of sessions in a cluster
  * @param answerBytesMax the maximum total size of the cached results of all sessions, counting {@link
- *     Sessions#ANSWER_OVERHEAD_BYTES} for each
+ *     Sessions#ANSWER_OVERHEAD_BYTES} for each result
  */
 public record SessionRules(long timeoutMillis, int window, int sessionsMax, long answerBytesMax) {
 
@@ -23,6 +25,7 @@ public record SessionRules(long timeoutMillis, int window, int sessionsMax, long
 
     /**
      * Validates the parameters.
+     *
      * @throws IllegalArgumentException if a parameter is out of range
      */
     public SessionRules {

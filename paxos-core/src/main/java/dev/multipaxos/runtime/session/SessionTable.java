@@ -9,7 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of the sessions between two slots, unaffected by later commands. Results are shared, not copied.
+ * A view of the sessions, taken after one slot was executed and before the next. Later commands do not affect the view.
+ * Results are shared, not copied.
+ *
  * @param logTimeMillis the log time
  * @param sessions the sessions, least recently used first
  */
@@ -47,6 +49,7 @@ public record SessionTable(long logTimeMillis, List<Entry> sessions) {
 
     /**
      * Writes the sessions one by one.
+     *
      * @throws IOException if {@code out} fails
      */
     public void writeTo(OutputStream out) throws IOException {

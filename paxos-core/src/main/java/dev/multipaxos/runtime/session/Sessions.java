@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated table that makes a command execute at most once, however often it is sent ({@code
- * docs/internals/protocol.md} §10). It is a function of the log alone, and so is the same on every member: it uses only
- * log time, and iterates in the order of last use, which the log determines.
+ * docs/internals/protocol.md} §10). The table depends only on the log, so it is the same on every member. It uses no
+ * clock other than log time, and it iterates over the sessions in the order of last use, which the log determines.
  *
  * <p>Owned by the thread that executes the log.
  */
@@ -30,21 +30,27 @@ public final class Sessions {
         EXECUTE,
         /** The command was executed before, and {@link #remembered} returns its result. */
         REPEATED,
-        /** The command was executed before or abandoned, and the client has acknowledged it. */
+        /** The client has already acknowledged the command, which was either executed earlier or abandoned. */
         ACKNOWLEDGED,
-        /** The command is too far ahead of the session's floor, and is not executed. */
+        /**
+         * The command is not executed, because it is too far ahead of the session's floor (the lowest sequence number
+         * whose result is kept).
+         */
         OUTSIDE_WINDOW,
         /** The session does not exist or has expired, so the command is not executed. */
         EXPIRED
     }
 
     /**
-     * The size that is accounted for each result in addition to its bytes, so that empty results count too. It affects
-     * the replicated state.
+     * The number of bytes that is added to the size of each result, so that empty results also count toward the limit.
+     * This value affects the replicated state.
      */
     static final int ANSWER_OVERHEAD_BYTES = 64;
 
-    /** The number of low bits of a session id that number the sessions opened in one slot. No batch can open more. */
+    /**
+     * This many low bits of a session id distinguish the sessions that were opened in one slot. No batch can open more
+     * sessions than these bits can represent.
+     */
     private static final int OPENED_PER_SLOT_BITS = 20;
 
     /**
@@ -53,7 +59,7 @@ public final class Sessions {
      */
     private static final long GRACE_BIT = 1L << 62;
 
-    /** The interval at which log time advances while {@link #nextTickMillis} requests it. */
+    /** The interval between the batches that {@link #nextTickMillis} requests in order to advance log time. */
     private static final long TICK_MILLIS = 2_000;
 
     private final long timeoutMillis;
@@ -81,6 +87,7 @@ public final class Sessions {
 
     /**
      * Begins a batch and advances log time.
+     *
      * @param batchSlot the slot that is executed
      * @param stampMillis the batch's timestamp
      */
@@ -91,8 +98,8 @@ public final class Sessions {
     }
 
     /**
-     * Records that the batch contains a command of a session, which keeps the session alive. Call it before {@link
-     * #expire}.
+     * Records that the batch contains a command of a session. Such a command keeps the session alive. Call this method
+     * before {@link #expire}.
      */
     public void touch(long session) {
         Session found = use(session);
@@ -102,7 +109,10 @@ public final class Sessions {
         }
     }
 
-    /** {@return {@code acknowledgedBelow} for the keep-alives that follow an outage which began at this log time} */
+    /**
+     * {@return the marker that a leader puts in the {@code acknowledgedBelow} field of its keep-alives after an outage}
+     * The argument is the log time at which the outage began.
+     */
     public static long graceMarker(long outageBeginMillis) {
         return GRACE_BIT | outageBeginMillis;
     }
@@ -135,7 +145,7 @@ public final class Sessions {
     /**
      * {@return the sessions that a leader renews after an outage, least recently used first} A session is omitted once
      * its client has been inactive for a full timeout while the cluster was available, so that repeated outages cannot
-     * keep it open.
+     * keep the session open.
      */
     public List<Long> renewableIds() {
         return byLastUse.stream()
@@ -146,16 +156,17 @@ public final class Sessions {
 
     /**
      * {@return the log time at which the leader should propose a batch even if it has no command; {@link
-     * Long#MAX_VALUE} if never} Only batches show that the cluster was available between two outages. They are needed
-     * while a client has stayed silent through more than one outage.
+     * Long#MAX_VALUE} if no such batch is needed} A client's silence counts only while the cluster is available, and
+     * batches are the only evidence that the cluster was available between two outages. The leader therefore proposes
+     * such batches while any client has stayed silent through more than one outage.
      */
     public long nextTickMillis() {
         return suspects == 0 ? Long.MAX_VALUE : logTimeMillis + TICK_MILLIS;
     }
 
     /**
-     * {@return the log time at which the least recently used session was last used; {@link Long#MAX_VALUE} if there is
-     * none}
+     * {@return the log time of the last use of the session that has been idle longest; {@link Long#MAX_VALUE} if there
+     * are no sessions}
      */
     public long oldestUseMillis() {
         Session eldest = byLastUse.eldest();
@@ -219,7 +230,7 @@ public final class Sessions {
         }
     }
 
-    /** Raises the session's floor, and then decides how to handle a command. */
+    /** Discards the results that the client has acknowledged, and then decides how to handle a command. */
     public Verdict judge(long id, long sequence, long acknowledgedBelow) {
         Session session = use(id);
         if (session == null) {
@@ -275,7 +286,10 @@ public final class Sessions {
                 .orElseThrow();
     }
 
-    /** {@return the sessions that ended for any reason since the last call, in order} Call it in every slot. */
+    /**
+     * {@return the sessions that ended for any reason since the last call, in order} Call this method once for every
+     * slot.
+     */
     public List<Long> takeEnded() {
         if (ended.isEmpty()) {
             return List.of();
@@ -285,7 +299,7 @@ public final class Sessions {
         return taken;
     }
 
-    /** {@return the accounted size of all results, including {@link #ANSWER_OVERHEAD_BYTES} for each} */
+    /** {@return the accounted size of all results, including {@link #ANSWER_OVERHEAD_BYTES} for each result} */
     public long answerBytes() {
         return answerBytes;
     }
@@ -306,8 +320,9 @@ public final class Sessions {
     }
 
     /**
-     * Captures the table. This allocates one object and copies one array of references for each of at most {@link
-     * dev.multipaxos.Limits#SESSIONS_MAX} sessions. The results are not copied.
+     * Captures the table. For each session, this method allocates one object and copies one array of references. There
+     * are at most {@link dev.multipaxos.Limits#SESSIONS_MAX} sessions. The results are not copied.
+     *
      * @return a view that later batches do not modify
      */
     public SessionTable capture() {
@@ -320,6 +335,7 @@ public final class Sessions {
 
     /**
      * Restores the table from a snapshot, preserving the order of last use.
+     *
      * @param header the snapshot's header
      * @param in the snapshot, positioned before the sessions; on return it is positioned after them
      * @throws WireException if the sessions are invalid; the table is unchanged
@@ -406,6 +422,7 @@ public final class Sessions {
 
     /**
      * Restores the table from the entries of a state machine's own store.
+     *
      * @param entries all entries, in any order
      * @throws WireException if the entries are malformed or inconsistent
      */

@@ -5,8 +5,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indexes sessions by id and by order of last use. A {@code LinkedHashMap} would box the id in each lookup, and every
- * command needs two lookups on every member, which would allocate 48 bytes.
+ * Indexes sessions by id and by order of last use. A {@code LinkedHashMap} is not used, because it would box the id in
+ * each lookup. Every command needs two lookups on every member, so the boxing would allocate 48 bytes per command.
  * <p>Owned by the thread that owns {@link Sessions}.
  */
 final class SessionsByUse {
@@ -69,7 +69,7 @@ final class SessionsByUse {
                 break;
             }
             boolean reaches = ((at - home(next.id)) & mask) >= ((at - hole) & mask);
-            if (reaches) { // the gap would break its probe sequence
+            if (reaches) { // move this session, because the gap would break its probe sequence
                 places[hole] = next;
                 hole = at;
             }

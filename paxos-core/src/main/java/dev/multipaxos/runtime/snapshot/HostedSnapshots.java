@@ -17,7 +17,10 @@ public interface HostedSnapshots extends SnapshotStore {
     /** {@return the rate limiter shared by the snapshot transfers of all groups on the host} */
     Throttle throttle();
 
-    /** Applies {@link #whenDurable} to any store. In a single node's store, committed snapshots are already durable. */
+    /**
+     * Works like {@link #whenDurable}, but accepts any snapshot store. In the store of a standalone node, committed
+     * snapshots are already durable, so the action runs immediately.
+     */
     static void whenDurableIn(SnapshotStore store, Runnable then) {
         if (store instanceof HostedSnapshots hosted) {
             hosted.whenDurable(then);

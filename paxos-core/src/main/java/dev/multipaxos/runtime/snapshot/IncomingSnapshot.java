@@ -35,6 +35,7 @@ final class IncomingSnapshot {
 
     /**
      * Starts receiving a snapshot.
+     *
      * @param from the sending member
      * @param partBytesMax the largest chunk that fits into a frame
      */
@@ -118,6 +119,7 @@ final class IncomingSnapshot {
 
     /**
      * Writes a received chunk.
+     *
      * @return false if the chunk is not the next one expected
      * @throws StorageException if the write failed
      */
@@ -130,7 +132,8 @@ final class IncomingSnapshot {
         checksum.update(bytes.array(), bytes.offset(), bytes.length());
         progressNanos = nowNanos;
         retryNanos = RETRY_NANOS_MIN;
-        if (bytes.length() < partBytes && !isWhole()) { // With smaller chunks, outstanding requests leave gaps.
+        // The sender uses smaller chunks than requested, so the outstanding requests would leave gaps.
+        if (bytes.length() < partBytes && !isWhole()) {
             partBytes = bytes.length();
             asked = writer.position();
         } else {
@@ -147,6 +150,7 @@ final class IncomingSnapshot {
 
     /**
      * Makes the snapshot durable.
+     *
      * @return the id that the store computed
      * @throws StorageException if the commit failed
      */

@@ -4,10 +4,10 @@ import dev.multipaxos.Retention;
 import java.util.ArrayDeque;
 
 /**
- * Limits how much of the journal is retained for members that are receiving a snapshot. Without a limit, a live member
- * that is slower than the log grows would make the journal grow indefinitely. A member that exceeds the limit needs a
- * newer snapshot, so the limit is generous: only a member that is unlikely ever to catch up reaches it. Owned by the
- * event loop.
+ * Limits how much of the journal is retained for members that are receiving a snapshot. Without a limit, the journal
+ * would grow indefinitely if a running member caught up more slowly than the log grows. A member that exceeds the limit
+ * needs a newer snapshot, so the limit is generous: only a member that is unlikely ever to catch up reaches it. Owned
+ * by the event loop.
  */
 final class JournalHold {
 
@@ -15,12 +15,13 @@ final class JournalHold {
     private static final int TRIMS = 8;
 
     /**
-     * The limit as a multiple of the snapshot size, if that is larger. The log may grow a few times faster than a
-     * snapshot is sent.
+     * The limit as a multiple of the snapshot size. The larger of the two limits applies. This limit allows the log to
+     * grow a few times faster than a snapshot is sent.
      */
     private static final int SNAPSHOTS = 4;
 
-    private static final int MARKS = 16; // The number of marks within the smallest limit.
+    // The number of Mark entries that are recorded while the journal grows by the smallest limit.
+    private static final int MARKS = 16;
 
     /** The slots above {@code slot} are stored after {@code position} in the journal. */
     private record Mark(long slot, long position) {}
@@ -37,7 +38,8 @@ final class JournalHold {
     }
 
     /**
-     * Records that the slots up to {@code slot} are covered, and that later slots are stored after {@code position}.
+     * Records that a snapshot or the state machine's own store covers the slots up to {@code slot}, and that later
+     * slots are stored after {@code position}.
      */
     void passed(long slot, long position) {
         Mark last = marks.peekLast();
@@ -49,6 +51,7 @@ final class JournalHold {
     /**
      * {@return the lowest slot for which the journal is retained} Receivers that need a lower slot no longer block
      * truncation.
+     *
      * @param position the end of the journal
      * @param snapshotBytes the size of a snapshot
      */

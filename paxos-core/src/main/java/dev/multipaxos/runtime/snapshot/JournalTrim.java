@@ -8,9 +8,10 @@ import java.util.function.LongUnaryOperator;
 import org.slf4j.Logger;
 
 /**
- * Decides which part of the journal may be truncated: the log that a snapshot or the state machine's own store covers,
- * except for the part that is retained for members that are receiving a snapshot. If the journal is corrupt or disk
- * space is low, no log is retained for members that merely lag. Owned by the event loop.
+ * Decides which part of the journal may be truncated. Slots may be truncated if a snapshot or the state machine's own
+ * store covers them. However, slots are retained if a member still needs them after the snapshot that it is receiving.
+ * If the journal is corrupt or disk space is low, no log is retained for members that merely lag. Owned by the event
+ * loop.
  */
 public final class JournalTrim {
     private static final Logger LOG = NodeLog.of(JournalTrim.class);
@@ -25,22 +26,23 @@ public final class JournalTrim {
 
     private long snapshotSlot; // A snapshot covers the log up to this slot.
     private long stored; // The state machine's own store covers the log up to this slot.
-    private boolean due; // Whether the last run ended before it had trimmed.
+    private boolean due; // Whether the node's previous run ended before it had trimmed the journal.
     private long damagedEnd; // The journal below this position contains corruption; 0 if there is none.
     private boolean isSpaceLow; // Whether disk space is low.
     private boolean hasRolled; // Whether old segments must be deleted even if they hold no slot.
     private long snapshotBytes; // The size of the last snapshot taken in this run.
-    private long releasedUpTo; // The release of retained log up to this slot has been logged.
+    private long releasedUpTo; // A warning was already logged for truncating retained slots up to this slot.
 
     /**
      * Creates an instance.
+     *
      * @param self this node's id
      * @param retention the retention settings
      * @param initialSnapshotState the truncation point and the corruption found at startup
      * @param storage performs the truncation
-     * @param lowestNeeded returns the lowest slot, at or above its argument, that must stay in the journal for a member
-     *     that is receiving a snapshot; {@link Long#MAX_VALUE} if there is none
-     * @param snapshotted notifies the core that durable state of this node covers the log up to a slot
+     * @param lowestNeeded returns the lowest slot that must stay in the journal for a member that is receiving a
+     *     snapshot, ignoring slots below its argument; {@link Long#MAX_VALUE} if there is none
+     * @param snapshotted notifies the protocol that durable state of this node covers the log up to a slot
      */
     public JournalTrim(
             int self,
@@ -60,14 +62,15 @@ public final class JournalTrim {
     }
 
     /**
-     * Sets the slot of the snapshot that covers the log at startup. The last run may have ended before it had trimmed.
+     * Sets the slot of the snapshot that covers the log at startup. The node's previous run may have ended before it
+     * trimmed the journal up to that slot.
      */
     void begin(long slot) {
         snapshotSlot = slot;
         due = slot > trimmedBefore;
     }
 
-    /** Performs a trim that the last run left undone. Called every few ticks. */
+    /** Trims the journal if the node's previous run ended before it had done so. Called every few ticks. */
     void sweep() {
         if (due) {
             due = false;
@@ -80,15 +83,18 @@ public final class JournalTrim {
         return snapshotSlot;
     }
 
-    /** Records that a local snapshot covers the log up to a slot. Later slots are stored after the journal position. */
+    /**
+     * Records that a local snapshot covers the log up to a slot. Later slots are stored in the journal after {@code
+     * position}.
+     */
     void coveredBySnapshot(long slot, long position) {
         snapshotSlot = Math.max(snapshotSlot, slot);
         onCovered(slot, position);
     }
 
     /**
-     * Records that the state machine's own store covers the log up to a slot. Later slots are stored after the journal
-     * position.
+     * Records that the state machine's own store covers the log up to a slot. Later slots are stored in the journal
+     * after {@code position}.
      */
     void stored(long slot, long position) {
         stored = slot;
@@ -126,7 +132,10 @@ public final class JournalTrim {
         isSpaceLow = tight;
     }
 
-    /** Continues the journal under the current key. From now on no trim keeps older segments for members that lag. */
+    /**
+     * Switches the journal to the current encryption key. From now on, trimming does not keep the older segments for
+     * lagging members.
+     */
     void roll() {
         hasRolled = true;
         storage.roll();

@@ -6,12 +6,15 @@ import dev.multipaxos.runtime.execution.Applier;
 /**
  * Decides when a snapshot must replace data that the disk has lost. Such a repair snapshot is taken even if no command
  * was executed since the last snapshot, and is retried if it fails. Afterwards every trim deletes the corrupt part of
- * the journal as soon as that part is obsolete and not in the active segment ({@link JournalTrim}). Owned by the event
- * loop.
+ * the journal as soon as that part is obsolete and no longer lies in the segment that is being written ({@link
+ * JournalTrim}). Owned by the event loop.
  */
 final class Repair {
 
-    /** The number of sweeps (one second) before a failed repair is retried. The delay doubles with each failure. */
+    /**
+     * The number of calls of {@link #sweep} before a failed repair is retried. This many calls take one second. The
+     * delay doubles with each failure.
+     */
     private static final int PAUSE_SWEEPS = 50;
 
     private static final int PAUSE_SWEEPS_MAX = 64 * PAUSE_SWEEPS; // About a minute.
@@ -22,14 +25,15 @@ final class Repair {
     private final long damagedSlot; // The last slot whose records were found lost at startup.
     private final long lostUpTo; // A member's snapshot must reach this slot to cover all lost or trimmed slots.
 
-    private boolean due; // Whether a snapshot is needed even if no command was executed since the last one.
+    private boolean due; // Whether a snapshot is needed even if no command was executed since the last snapshot.
     private boolean running; // Whether the snapshot in progress is a repair.
-    private long repairedSlot = -1; // The executed slot at the start of the last repair, unless that failed.
+    private long repairedSlot = -1; // The last executed slot when the last repair began; -1 if that repair failed.
     private int pause; // The number of sweeps until the next attempt.
     private int failures; // The number of consecutive failed repairs.
 
     /**
      * Creates an instance.
+     *
      * @param initialSnapshotState the losses found at startup
      * @param apply provides the state machine's progress
      * @param trim deletes the corrupt part of the journal
@@ -64,6 +68,7 @@ final class Repair {
 
     /**
      * Checks whether a repair is due. Called every few ticks.
+     *
      * @param taking whether a snapshot is in progress, for any reason
      * @return whether a repair begins now, in which case the caller starts a snapshot
      */
@@ -82,8 +87,8 @@ final class Repair {
     }
 
     /**
-     * Marks the snapshot that begins now as a repair: it replaces a snapshot that is or may be lost, so it must be
-     * retried if it fails.
+     * Marks the snapshot that begins now as a repair. A repair replaces a snapshot that is or may be lost, so a failed
+     * repair must be retried.
      */
     void begin() {
         running = true;
@@ -111,14 +116,15 @@ final class Repair {
         running = false;
     }
 
-    /** Records that a member's snapshot was restored. No repair is needed if it covers all lost slots. */
+    /** Records that a member's snapshot was restored. No repair is needed if that snapshot covers all lost slots. */
     void installed(long slot) {
         due &= slot < lostUpTo;
     }
 
     /**
-     * Handles corruption of the journal below a position. The storage reports it repeatedly, so another snapshot is
-     * taken only if it can repair more than the last snapshot did.
+     * Handles corruption of the journal below a position. The storage reports the same corruption repeatedly, so a new
+     * snapshot is taken only if it would repair more than the last snapshot did.
+     *
      * @return whether another snapshot is needed
      */
     boolean onJournalDamaged(long upTo) {
@@ -133,6 +139,7 @@ final class Repair {
     /**
      * Handles the loss of a snapshot. The node needs that snapshot if it covers the trimmed log and the state machine
      * has no store of its own.
+     *
      * @return whether the snapshot was needed
      */
     boolean onSnapshotDamaged(long slot) {

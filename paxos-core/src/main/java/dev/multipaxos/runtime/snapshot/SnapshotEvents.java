@@ -11,7 +11,7 @@ public interface SnapshotEvents {
     /** {@return the component that manages this node's own snapshots} */
     Snapshots snapshots();
 
-    /** Restores a snapshot that was received from a member, or a local one that has become readable again. */
+    /** Restores a snapshot that was received from a member, or a local snapshot that has become readable again. */
     void onSnapshotReceived(SnapshotStore.Id id);
 
     /** Sends a message to a member on the regular connection. */

@@ -15,16 +15,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves this node's snapshots to operators that copy them, in chunks and under the same rate limit as transfers to
- * members. A snapshot that is being copied is retained until the requests for it time out. Owned by the thread of
- * {@link TransferJob}.
+ * Serves this node's snapshots to operators that copy them. A snapshot is sent in chunks, under the same rate limit as
+ * transfers to members. A snapshot that is being copied is retained until the requests for it time out. Owned by the
+ * thread of {@link TransferJob}.
  */
 final class SnapshotExporter {
 
     /** A copy is abandoned if no request arrives for this long. */
     private static final long SILENT_NANOS_MAX = 30_000_000_000L;
     /**
-     * The maximum number of snapshots retained for copies. Each one occupies disk space that the node would reclaim.
+     * The maximum number of snapshots retained for copies. Each retained snapshot occupies disk space that the node
+     * would otherwise reclaim.
      */
     private static final int OPEN_MAX = 4;
 
@@ -117,7 +118,10 @@ final class SnapshotExporter {
         return copy;
     }
 
-    /** Releases the oldest snapshot whose copy has finished or never began, and returns whether there was one. */
+    /**
+     * Releases the oldest snapshot whose copy has finished or never began, and returns whether there was such a
+     * snapshot.
+     */
     private boolean releaseInactive() {
         Optional<SnapshotStore.Id> oldest = open.entrySet().stream()
                 .filter(entry -> !entry.getValue().isActive)

@@ -19,13 +19,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Writes captured states as snapshots, one at a time, and reports the result to the loop. A failure of the state
- * machine or the disk fails only that snapshot. The previous snapshot is kept.
+ * Writes captured states as snapshots, one at a time, and reports the result to the loop. If the state machine or the
+ * disk fails during a write, only the snapshot that is being written fails. The previous snapshot is kept.
  */
 public final class SnapshotJob implements Job {
     private static final Logger LOG = NodeLog.of(SnapshotJob.class);
 
-    /** Reports that a snapshot is durable. It replaces the log unless it is unverified (on trial). */
+    /**
+     * Reports that a snapshot is durable. The snapshot replaces the log unless the snapshot is unverified (on trial),
+     * which means that it has not been restored successfully yet.
+     */
     public record Taken(SnapshotStore.Id id, long writtenMillis, boolean onTrial) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
@@ -33,7 +36,7 @@ public final class SnapshotJob implements Job {
         }
     }
 
-    /** Reports that the unverified snapshot was promoted, and now replaces the log. */
+    /** Reports that the unverified snapshot was promoted to a regular snapshot, and now replaces the log. */
     record Settled(SnapshotStore.Id id) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
@@ -82,7 +85,8 @@ public final class SnapshotJob implements Job {
     }
 
     /**
-     * Submits a state for writing. The result of the previous one must have been reported. Any thread may call this.
+     * Submits a state for writing. The result of the previous write must already have been reported. Any thread may
+     * call this.
      */
     public void write(CapturedState state) {
         synchronized (lock) {
@@ -92,8 +96,9 @@ public final class SnapshotJob implements Job {
     }
 
     /**
-     * Delays each unverified snapshot until the journal records that its slots are chosen, which happens a heartbeat
-     * later. A restart that uses the snapshot and then discards it must find those slots in the journal.
+     * Delays each unverified snapshot until the journal records that the snapshot's slots are chosen. The journal
+     * records this about one heartbeat later. The delay is necessary because a restart may try the snapshot and then
+     * discard it, and must then find those slots in the journal.
      */
     void follow(LongSupplier journal) {
         vouchedUpTo = journal;
@@ -119,14 +124,17 @@ public final class SnapshotJob implements Job {
         return store.hasDismissed(founding.group());
     }
 
-    /** {@return whether that snapshot was discarded because {@code restore} failed} */
+    /**
+     * {@return whether the snapshot that {@link #hasDismissed} refers to was discarded because {@code restore} failed}
+     */
     boolean hasFailed() {
         return store.hasFailed(founding.group());
     }
 
     /**
      * Discards or promotes the unverified snapshot after the state machine has read only a part of it. Called before
-     * the thread runs.
+     * this job's thread starts.
+     *
      * @param isNeeded whether the log alone cannot reproduce the snapshot's state, in which case the snapshot is
      *     promoted
      * @param trimmedUpTo the slot up to which the log is trimmed; the snapshot is also promoted if no other intact
@@ -173,7 +181,8 @@ public final class SnapshotJob implements Job {
                 try {
                     lock.wait(captured == null ? 0 : POLL_MILLIS);
                 } catch (InterruptedException e) {
-                    // The application may have kept this thread from writeTo and interrupted it later.
+                    // The application may have saved a reference to this thread in writeTo, and interrupted the thread
+                    // later.
                 }
             }
         }
@@ -248,7 +257,8 @@ public final class SnapshotJob implements Job {
             long now = time.currentTimeMillis();
             try {
                 state.writeTo(out, founding, now);
-            } catch (IOException | RuntimeException e) { // Thrown by the state machine, or by the store through it.
+                // Thrown by the state machine, or thrown by the store and passed on by the state machine.
+            } catch (IOException | RuntimeException e) {
                 out.throwBug();
                 failed(state, e);
                 return;

@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 
 /**
  * Fetches a snapshot from another member when this node needs slots that are no longer in any journal. Members offer
- * their snapshots in response to the core's catch-up requests, which continue during the transfer. One snapshot is
- * fetched at a time, from one member. If that member stalls, the transfer resumes from another member that has the same
- * snapshot. Received bytes are kept while this process runs, so a broken connection or a restarted provider loses no
- * progress. A restarted receiver starts from scratch.
+ * their snapshots in response to the protocol's catch-up requests, and these requests continue during the transfer. One
+ * snapshot is fetched at a time, from one member (the provider). If the provider stalls, the transfer resumes from
+ * another member that has the same snapshot. Received bytes are kept while this process runs, so a broken connection or
+ * a restarted provider loses no progress. A restarted receiver starts from scratch.
  *
  * <p>Any failure here, including a full disk, fails only the current attempt. The node continues and retries later.
  *
@@ -31,7 +31,8 @@ final class SnapshotReceiver {
     private static final Logger LOG = NodeLog.of(SnapshotReceiver.class);
 
     /**
-     * An offer is accepted only after execution has stalled for this long. Otherwise another member still has the log.
+     * An offer is accepted only after execution has stalled for this long. If execution is still advancing, another
+     * member still has the log, and no snapshot is needed.
      */
     static final long STALLED_NANOS = 1_000_000_000;
     /** A provider that is silent for this long is abandoned, if another member has made an offer. */
@@ -46,8 +47,8 @@ final class SnapshotReceiver {
     private static final int AVOIDED_MAX = 64;
 
     /**
-     * The delay before an unusable snapshot is tried again. It may be the only snapshot, and it may have been corrupted
-     * in transit.
+     * The delay before an unusable snapshot is tried again. A retry is worthwhile because there may be no other
+     * snapshot, and the data may have been corrupted only in transit.
      */
     static final long AVOIDED_NANOS = 60_000_000_000L;
 
@@ -67,15 +68,17 @@ final class SnapshotReceiver {
     private final Map<Avoided, Long> avoided = new HashMap<>(); // Values are the times of the failures.
 
     private @Nullable IncomingSnapshot incoming;
-    private boolean installing; // Whether incoming is durable and the state machine is being restored from it.
+    // Whether the incoming snapshot is durable and the state machine is being restored from it.
+    private boolean installing;
     private long keptAliveNanos;
     private long executed;
-    private long executedNanos; // The time at which executed last changed.
+    private long executedNanos; // The time at which the last executed slot changed most recently.
     private long notBeforeNanos;
     private int failures;
 
     /**
      * Creates a receiver.
+     *
      * @param self this node's id
      * @param store stores the received snapshots
      * @param partBytesMax the largest chunk that fits into a frame
@@ -104,6 +107,7 @@ final class SnapshotReceiver {
 
     /**
      * Handles a member's offer of a snapshot.
+     *
      * @param lowestUseful the lowest slot that a snapshot must reach to be useful to this node
      */
     void onOffer(int from, ControlMessage.SnapshotOffer offer, long lowestUseful, long nowNanos) {
@@ -152,7 +156,7 @@ final class SnapshotReceiver {
 
     // ---- transfer lifecycle
 
-    /** Starts to fetch the offered snapshot with the highest slot, and returns whether there was one. */
+    /** Starts to fetch the offered snapshot with the highest slot, and returns whether there was a usable offer. */
     private boolean beginBest(long nowNanos) {
         int from = 0;
         SnapshotStore.Id best = null;
@@ -207,8 +211,8 @@ final class SnapshotReceiver {
     }
 
     /**
-     * Switches to another provider, and returns false if there is none. A provider with the same snapshot resumes at
-     * the current position.
+     * Switches to another provider, and returns false if there is none. If the new provider has the same snapshot, the
+     * transfer resumes at the current position.
      */
     private boolean change(IncomingSnapshot now, long nowNanos) {
         for (Map.Entry<Integer, Offered> offer : offers.entrySet()) {

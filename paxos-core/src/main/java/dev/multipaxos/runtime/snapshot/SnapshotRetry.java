@@ -8,9 +8,9 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 
 /**
- * Retries reading a local snapshot that was unreadable, because its state may exist nowhere else. If the snapshot
- * becomes readable and is ahead of the state machine, it is restored like a snapshot from another member. The retries
- * end when no unreadable snapshot is left.
+ * Retries reading a local snapshot that was unreadable, because the state in that snapshot may exist nowhere else. If
+ * the snapshot becomes readable and is ahead of the state machine, it is restored like a snapshot from another member.
+ * The retries end when no unreadable snapshot is left.
  *
  * <p>Owned by the thread of {@link TransferJob}.
  */
@@ -29,10 +29,13 @@ final class SnapshotRetry {
     private final TransferContext host;
     private long dueNanos;
     private int failures;
-    private long offered; // The slot of the last snapshot that became readable. It may fail again until it is restored.
+    // The slot of the last snapshot that became readable. Until that snapshot has been restored, reading it may fail
+    // again.
+    private long offered;
 
     /**
      * Creates an instance and schedules a first attempt, because startup may have found an unreadable snapshot.
+     *
      * @param self this node's id
      * @param executedUpTo supplies the last slot that the state machine has executed
      */
@@ -46,7 +49,7 @@ final class SnapshotRetry {
         this.dueNanos = nowNanos + PAUSE_NANOS_MIN;
     }
 
-    /** Schedules a retry after reading a snapshot has failed. */
+    /** Schedules a retry. Called when a snapshot could not be read. */
     void begin(long nowNanos) {
         if (dueNanos == Long.MAX_VALUE) {
             dueNanos = nowNanos + pauseNanos();

@@ -18,14 +18,18 @@ import org.slf4j.Logger;
 /**
  * Serves this node's snapshots to members that cannot catch up from any journal. The receiver requests each chunk, so
  * the sender keeps only an open file and a few requests. All receivers share one rate limit and are served round-robin.
- * <p>The log after a snapshot is retained as long as its receiver stays in contact, within generous limits ({@link
- * JournalHold}). Otherwise the receiver could finish one snapshot only to need the next, indefinitely.
+ * <p>The log after a snapshot is retained as long as the receiver of that snapshot stays in contact, within generous
+ * limits ({@link JournalHold}). Otherwise the receiver might need a newer snapshot each time it finished a transfer,
+ * and would never catch up.
  * <p>Owned by the thread of {@link TransferJob}, except for {@link #lowestNeeded}.
  */
 final class SnapshotSender {
     private static final Logger LOG = NodeLog.of(SnapshotSender.class);
 
-    /** The timeout after which a silent receiver is abandoned and the log after its snapshot may be truncated. */
+    /**
+     * A receiver that is silent for this long is abandoned. The log that was retained for that receiver may then be
+     * truncated.
+     */
     static final long SILENT_NANOS_MAX = 30_000_000_000L;
     /** The delay before retrying a chunk that the transport rejected. */
     private static final long FULL_PAUSE_NANOS = 20_000_000;
@@ -80,6 +84,7 @@ final class SnapshotSender {
 
     /**
      * Creates a sender.
+     *
      * @param throttle the rate limiter shared by all receivers
      * @param bytesPerSecond the rate of that limiter
      * @param frameBytesMax the capacity of a frame, excluding its header
@@ -103,7 +108,7 @@ final class SnapshotSender {
 
     // ---- requests
 
-    /** Offers a snapshot to a member that requested slots that the journal does not contain. */
+    /** Offers a snapshot to a member, because the journal does not contain the slots that the member requested. */
     void onMissing(int to, long fromSlot) {
         Sending current = sendings.get(to);
         if (current != null && current.reader != null && current.id.slot() >= fromSlot) {
@@ -124,8 +129,8 @@ final class SnapshotSender {
     }
 
     /**
-     * Offers a witness a snapshot that covers this slot. No snapshot is taken just for the witness, because a regular
-     * one will be taken eventually.
+     * Offers a witness a snapshot that covers this slot. No snapshot is taken just for the witness, because this node
+     * will eventually take a snapshot anyway.
      */
     void onWanted(int to, long fromSlot) {
         try {
@@ -330,6 +335,7 @@ final class SnapshotSender {
     /**
      * {@return the lowest log slot that a receiver will need; {@link Long#MAX_VALUE} if there is none} Any thread may
      * call this.
+     *
      * @param from receivers that need a lower slot are ignored
      */
     public long lowestNeeded(long from) {

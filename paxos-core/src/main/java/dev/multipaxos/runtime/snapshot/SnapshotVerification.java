@@ -7,12 +7,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the verification period, during which new snapshots are unverified (on trial). In this period the latest
- * promoted snapshot and the log after it are kept too, so that the next start can fall back on them if {@code restore}
- * cannot read the newer snapshot. If a start has restored a complete snapshot, the application's code is probably
- * correct, and the period lasts only as long as the log would have been retained anyway. Once the period ends, it does
- * not resume in this run, because later snapshots are as reliable as the one that was promoted. Owned by the event
- * loop.
+ * Tracks the verification period, during which new snapshots are unverified (on trial). An unverified snapshot does not
+ * replace the log until it is promoted to a regular snapshot. During the period, the latest promoted snapshot and the
+ * log after it are therefore kept too. The next start can fall back on them if {@code restore} cannot read the
+ * unverified snapshot. If the node has restored a complete snapshot at startup, the application's code is probably
+ * correct. In that case, the period lasts only as long as the log would have been retained anyway. Once the period
+ * ends, it does not resume until the node restarts, because later snapshots are as reliable as the snapshot that was
+ * promoted. Owned by the event loop.
  */
 final class SnapshotVerification {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotVerification.class);
@@ -29,11 +30,12 @@ final class SnapshotVerification {
 
     /**
      * Creates an instance.
+     *
      * @param self this node's id
      * @param retention limits how much of the log is retained
      * @param isOn false if there is no state to fall back on
-     * @param proved whether a snapshot was restored, and none was discarded since
-     * @param failed whether {@code restore} failed on a snapshot, and none was restored since
+     * @param proved whether a snapshot has been restored, and no snapshot has been discarded since then
+     * @param failed whether {@code restore} failed on a snapshot, and no snapshot has been restored since then
      * @param position the position after which the journal is needed if an unverified snapshot fails
      */
     SnapshotVerification(int self, Retention retention, boolean isOn, boolean proved, boolean failed, long position) {
@@ -63,6 +65,7 @@ final class SnapshotVerification {
 
     /**
      * Records that the state machine was restored from a member's snapshot, which needs no further verification.
+     *
      * @param whole whether the state machine read all of the snapshot
      * @param position the end of the journal
      */
@@ -95,7 +98,10 @@ final class SnapshotVerification {
         return proved;
     }
 
-    /** Ends the period, unless {@code restore} is known to fail, so that the log under old keys can be deleted. */
+    /**
+     * Ends the period, unless {@code restore} is known to fail, so that the part of the log that uses old encryption
+     * keys can be deleted.
+     */
     void endForKeyRotation() {
         end("a key rotation is being finished");
     }
@@ -111,8 +117,8 @@ final class SnapshotVerification {
     }
 
     /**
-     * If {@code restore} is known to fail, the period continues until a restore succeeds. The disk may fill up and
-     * reject commands, but no commands are lost.
+     * If {@code restore} is known to fail, the period continues until a restore succeeds. The disk may then fill up, so
+     * that the node rejects new commands, but no commands are lost.
      */
     private void end(String why) {
         if (isOn && failed) {

@@ -18,21 +18,24 @@ import java.util.function.Supplier;
 /**
  * Schedules snapshots, one at a time. Owned by the event loop.
  *
- * <p>The apply thread captures the state, and {@link SnapshotJob} writes it. Once the snapshot is durable, the journal
- * that it covers is truncated ({@link JournalTrim}). Every member takes its own snapshots, regardless of which member
- * leads or is offline. A snapshot is also taken when the disk has lost data ({@link Repair}).
+ * <p>The apply thread captures the state, and {@link SnapshotJob} writes it. Once the snapshot is durable, the part of
+ * the journal that the snapshot covers is truncated ({@link JournalTrim}). Every member takes its own snapshots,
+ * regardless of which member leads or is offline. A snapshot is also taken when the disk has lost data ({@link
+ * Repair}).
  *
  * <p>Only an actual restore shows whether the application's {@code restore} can read the output of its {@code writeTo}.
  * A new snapshot is therefore unverified (on trial) at first. The previous snapshot and the log after it are kept until
- * a restart has restored the new snapshot, or until they use too much disk space ({@link SnapshotVerification}).
+ * a restart has restored the new snapshot, or until keeping them takes too much disk space ({@link
+ * SnapshotVerification}). The new snapshot is then promoted, which means that it replaces them.
  */
 public final class Snapshots {
 
     /**
      * The snapshot status that other threads can read.
+     *
      * @param slot the slot of the newest snapshot; 0 if there is none
-     * @param writtenMillis when the snapshot was written, on the clock of the member that wrote it
-     * @param unreadBytes how many bytes of the snapshot the state machine left unread when it was restored
+     * @param writtenMillis when the snapshot was written, according to the clock of the member that wrote it
+     * @param unreadBytes how many bytes of the snapshot the state machine left unread during the restore
      */
     public record View(long slot, long writtenMillis, long unreadBytes) {
         public static final View NONE = new View(0, 0);
@@ -71,6 +74,7 @@ public final class Snapshots {
 
     /**
      * Creates the scheduler.
+     *
      * @param self this node's id
      * @param retention determines when snapshots are taken
      * @param initialSnapshotState the state found at startup
@@ -109,12 +113,15 @@ public final class Snapshots {
                 new SnapshotVerification(self, retention, mayFallBack, proved, job.hasFailed(), begunPosition);
     }
 
-    /** Sets the source that reports whether files under old keys remain. It is called before the loop runs. */
+    /**
+     * Sets the source that reports whether any files still use old encryption keys. This method is called before the
+     * event loop starts.
+     */
     public void watchKeys(Supplier<EncryptionStatus> status) {
         encryption = status;
     }
 
-    /** Starts a snapshot if one is due. Called every few ticks. */
+    /** Starts a snapshot if a snapshot is due. Called every few ticks. */
     public void sweep() {
         trim.sweep();
         snapshotVerification.endIfLong(journal.position());
@@ -131,7 +138,8 @@ public final class Snapshots {
     }
 
     /**
-     * Promotes the unverified snapshot once the verification period has ended. If that fails, a new snapshot is taken.
+     * Promotes the unverified snapshot once the verification period has ended. If the promotion fails, a new snapshot
+     * is taken.
      */
     private void settle() {
         SnapshotStore.Id id = taking ? null : snapshotVerification.takeSnapshotToPromote();
@@ -148,8 +156,8 @@ public final class Snapshots {
     }
 
     /**
-     * Handles the application's request for a snapshot. It must cover all commands executed so far, so the snapshot in
-     * progress does not satisfy it.
+     * Handles the application's request for a snapshot. The requested snapshot must cover all commands executed so far,
+     * so a snapshot that is already in progress does not satisfy the request.
      */
     public void ask(SnapshotCall call) {
         if (apply.isWitness() && call.finishesKeyRotation()) {
@@ -184,9 +192,11 @@ public final class Snapshots {
     }
 
     /**
-     * Lets the next snapshot replace all of the journal that is unencrypted or under an old key. That gives up the log
-     * as a fallback, so an ordinary snapshot does it only after {@code restore} has worked once.
-     * @param evenIfUnproved whether to do it although no snapshot has been restored yet
+     * Lets the next snapshot replace every part of the journal that is unencrypted or uses an old key. The log can then
+     * no longer serve as a fallback. An ordinary snapshot therefore replaces these parts only after {@code restore} has
+     * worked once.
+     *
+     * @param evenIfUnproved whether to replace these parts even if no snapshot has been restored yet
      * @return false if such a part of the journal has to stay
      */
     private boolean retireOldKeys(boolean evenIfUnproved) {
@@ -202,7 +212,10 @@ public final class Snapshots {
         return !snapshotVerification.isOn();
     }
 
-    /** A witness takes no snapshots. It trims up to the snapshot that it keeps, and asks the leader for a newer one. */
+    /**
+     * A witness takes no snapshots. Instead, it trims its journal up to the snapshot that it has received from another
+     * member, and asks the leader for a newer snapshot.
+     */
     private void retireOldKeysAsWitness(SnapshotCall call) {
         trim.roll();
         trim.trim();
@@ -222,7 +235,8 @@ public final class Snapshots {
 
     /**
      * Starts a snapshot because a member needs one, and no readable snapshot is recent enough.
-     * @param again whether to take a snapshot even if no command was executed since the last one
+     *
+     * @param again whether to take a snapshot even if no command was executed since the last snapshot
      */
     void want(boolean again) {
         if (!taking && !repair.isRebuilding()) {
@@ -250,8 +264,8 @@ public final class Snapshots {
     }
 
     /**
-     * Handles a change in whether disk space is low. A full disk accepts no values, so its journal does not grow, and
-     * no other trigger would make the node truncate it.
+     * Handles a change in whether disk space is low. Low space triggers a snapshot. A node with a full disk accepts no
+     * values, so its journal does not grow, and no other trigger would make the node truncate the journal.
      */
     public void onDiskSpace(boolean tight) {
         trim.onDiskSpace(tight);
@@ -261,7 +275,10 @@ public final class Snapshots {
         }
     }
 
-    /** {@return the slot that the snapshot which this node awaits from a member must reach; 0 if it awaits none} */
+    /**
+     * {@return the slot that a snapshot from another member must reach; 0 if this node is not waiting for such a
+     * snapshot}
+     */
     public long missing() {
         return awaitsMemberSnapshot ? view.slot() + 1 : 0;
     }
@@ -275,14 +292,15 @@ public final class Snapshots {
         begunPosition = journal.position();
         served.addAll(asked);
         asked.clear();
-        if (isPartial && snapshotVerification.isOn()) { // The log is complete, but this state may not be.
+        // The log is complete, but the state machine's state may be incomplete.
+        if (isPartial && snapshotVerification.isOn()) {
             served.forEach(call -> call.succeed(apply.shownUpTo()));
             succeeded();
             return;
         }
         job.putOnTrial(snapshotVerification.isOn());
         if (served.isEmpty() && !wanted && apply.isDurable()) {
-            apply.askStored(); // The store covers the log as a snapshot does.
+            apply.askStored(); // The state machine's own store covers the log, just as a snapshot does.
             return;
         }
         apply.capture(job::write, repair.isRunning() ? -1 : view.slot());
@@ -320,7 +338,7 @@ public final class Snapshots {
 
     /** Handles an attempt that was skipped because no command was executed since the last snapshot. */
     public void onUnchanged(long slot) {
-        trim.trim(); // Promises and marks have filled the journal.
+        trim.trim(); // The journal has grown only through promises and ChosenUpTo records.
         served.forEach(call -> call.succeed(slot));
         succeeded();
     }
@@ -356,7 +374,7 @@ public final class Snapshots {
         notifier.accept(listener -> listener.snapshotInstalled(installed.slot()));
     }
 
-    /** Records that this witness has stored a member's snapshot, which covers the log up to its slot. */
+    /** Records that this witness has stored a member's snapshot, which covers the log up to the snapshot's slot. */
     public void onKept(View kept) {
         awaitsMemberSnapshot = false;
         view = kept;
@@ -368,7 +386,7 @@ public final class Snapshots {
 
     /**
      * Starts a snapshot because the journal that is shared with other groups has grown. Has no effect if a snapshot is
-     * in progress or the node is rebuilding.
+     * in progress, or if the node is still rebuilding state that its disk has lost.
      */
     public void onDue() {
         if (!taking && !repair.isRebuilding()) {

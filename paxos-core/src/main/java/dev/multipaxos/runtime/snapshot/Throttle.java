@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.snapshot;
 
 /**
- * A token bucket that limits the average bytes per second. Unused capacity accumulates for a fraction of a second, and
- * an overdraft delays later sends. Not thread-safe.
+ * A token bucket that limits the average bytes per second. Unused capacity accumulates for a fraction of a second. A
+ * send may exceed the available capacity, in which case later sends are delayed. Not thread-safe.
  */
 public final class Throttle {
 

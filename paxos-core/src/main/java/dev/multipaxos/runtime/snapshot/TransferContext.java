@@ -16,7 +16,9 @@ interface TransferContext {
 
     /**
      * Requests a snapshot because a member needs one.
-     * @param again whether to take it even if a snapshot of the current state exists, because that one is corrupt
+     *
+     * @param again whether to take a snapshot even if a snapshot of the current state exists; used when the existing
+     *     snapshot is corrupt
      */
     void takeSnapshot(boolean again);
 

@@ -32,7 +32,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
         void run(long nowNanos);
     }
 
-    /** A message to send on the regular connection. */
+    /** A message to send on the regular connection, rather than as bulk data. */
     record OutgoingTransferMessage(int to, ControlMessage controlMessage) implements LoopEvent<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
@@ -83,9 +83,10 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     /**
      * Creates the job.
+     *
      * @param storage provides the durable journal position
      * @param partBytesMax the maximum chunk size
-     * @param covered supplies the slot up to which a snapshot is of no use to this node
+     * @param covered supplies a slot; a snapshot is useful to this node only if it ends after that slot
      * @param mailbox the event loop's mailbox
      */
     public TransferJob(
@@ -169,6 +170,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     /**
      * Queues an operator's request to copy a snapshot.
+     *
      * @param answer receives the response, on this job's thread
      * @return false if the request was dropped
      */
@@ -178,7 +180,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     @Override
     public void onMissing(int to, long fromSlot) {
-        if (to != identity.node()) { // This node checks its own disk first.
+        if (to != identity.node()) { // The request may come from this node, which checks its own disk first.
             offer(now -> sender.onMissing(to, fromSlot));
         }
     }
@@ -246,6 +248,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
     /**
      * {@return the lowest log slot that a receiver will need; {@link Long#MAX_VALUE} if there is none} Any thread may
      * call this.
+     *
      * @param from receivers that need a lower slot are ignored
      */
     public long lowestNeeded(long from) {

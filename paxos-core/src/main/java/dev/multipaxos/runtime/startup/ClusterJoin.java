@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Discovers the cluster that a node joins: from the data directory if it was used before, otherwise from the seeds. It
- * never bootstraps a cluster. Used for one start, before the storage is opened.
+ * Discovers the cluster that a node joins. If the node's data directory was used before, the directory identifies the
+ * cluster. Otherwise this class queries the seeds, which are the addresses of running members. It never bootstraps a
+ * cluster. Used for one start, before the storage is opened.
  */
 public final class ClusterJoin {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterJoin.class);
@@ -101,7 +102,7 @@ public final class ClusterJoin {
         }
     }
 
-    /** Returns an id that no current or former member and no known node has. */
+    /** Returns an id that is not used by any current member, former member or other known node. */
     private static int free(ClientMessage.Description cluster) {
         Register register = cluster.register();
         long highest = register.named().last(register.named().count() - 1);
@@ -111,7 +112,10 @@ public final class ClusterJoin {
         return (int) highest + 1;
     }
 
-    /** Queries all seeds in parallel until the call timeout, so that an unresponsive seed does not delay the others. */
+    /**
+     * Queries the seeds until one responds or the call timeout expires. The requests run in parallel, so that an
+     * unresponsive seed does not delay the requests to the other seeds.
+     */
     private ClientMessage.Description ask(Transport transport) throws IOException {
         long deadline = System.nanoTime() + settings.timing().callDeadline().toNanos();
         SeedRequests seedRequests = new SeedRequests();
@@ -174,7 +178,9 @@ public final class ClusterJoin {
         }
     }
 
-    /** {@return the handshake of a client that requests the members} A cluster id of 0 matches any cluster. */
+    /**
+     * {@return the handshake message of a client that requests the member list} A cluster id of 0 matches any cluster.
+     */
     public static Bytes clientHello(int group, long cluster) {
         return HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, cluster, group));
     }
@@ -226,7 +232,8 @@ public final class ClusterJoin {
     /**
      * Requests a description of the cluster from the node at an address, regardless of which cluster that node belongs
      * to.
-     * @param done receives the response, or null if the request failed, on a thread of the transport
+     *
+     * @param done receives the response, or null if the request failed; called on a thread of the transport
      */
     public static void describe(
             Transport transport, int group, String address, Consumer<ClientMessage.@Nullable Description> done) {

@@ -8,8 +8,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transport that starts before its node, because a joining node must query the seeds before it can open its storage.
- * Incoming connections are refused until the node has started.
+ * A transport that starts before its node, because a joining node must query the seeds (the addresses of running
+ * members) before it can open its storage. Incoming connections are refused until the node has started.
  */
 public final class EarlyTransport implements Transport {
 
@@ -19,6 +19,7 @@ public final class EarlyTransport implements Transport {
 
     /**
      * Starts the underlying transport.
+     *
      * @throws IOException if {@link Transport#start} fails; the caller then need not close the transport
      */
     EarlyTransport(Transport transport, String bind, int frameBytesMax) throws IOException {

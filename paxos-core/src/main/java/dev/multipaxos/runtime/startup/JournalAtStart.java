@@ -14,7 +14,10 @@ import dev.multipaxos.wire.stored.RestartPoint;
 import dev.multipaxos.wire.stored.RuntimeRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the journal at startup. Protocol records are passed to the core, and the others are collected here. */
+/**
+ * Reads the journal at startup. Protocol records are passed to the protocol core. All other records are collected in
+ * this class.
+ */
 final class JournalAtStart implements DurableStorage.RecordVisitor {
 
     private final long beginSlot;
@@ -26,7 +29,9 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     private long bytes; // the size of the records after beginSlot
     private long damagedUpTo = -1;
     private @Nullable RestartPoint restartPoint;
-    private boolean voted; // an unconfirmed node writes no protocol records, but earlier versions did
+    // whether the journal shows a vote; this version writes none before the storage id is confirmed, but earlier
+    // versions did
+    private boolean voted;
 
     /**
      * Creates the visitor.
@@ -34,8 +39,8 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
      * @param beginSlot the last slot whose effects the state machine holds
      * @param replay receives the protocol records
      * @param refusal thrown at the first protocol record; null if the storage belongs to this cluster
-     * @param restored whether the journal begins with another cluster's chosen values, which are not votes of this
-     *     storage
+     * @param restored whether the journal begins with another cluster's chosen values, which do not count as votes of
+     *     this node
      * @param store compares the records with the state machine's own store
      */
     JournalAtStart(
@@ -53,7 +58,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
         store.damaged();
         restartPoint = null; // a later restart point may be among the lost records
         damagedUpTo = Math.max(damagedUpTo, slotTo);
-        voted |= slotTo > 0; // the confirmation may be among the lost records
+        voted |= slotTo > 0; // the record that confirms the storage id may be among the lost records
         journalMetadata.note(new Record.Promised(promised));
         replay.damaged(slotFrom, slotTo, promised);
     }
@@ -91,7 +96,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
         return journalMetadata;
     }
 
-    /** {@return the last restart point; null if there is none, or if a later peer record has superseded it} */
+    /** {@return the last {@link RestartPoint}; null if there is none, or if a later peer record has superseded it} */
     @Nullable
     RestartPoint restartPoint() {
         return restartPoint;
@@ -102,12 +107,18 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
         return bytes;
     }
 
-    /** {@return the last slot with lost records; 0 if they affected no slot, negative if no record was lost} */
+    /**
+     * {@return the last slot with lost records; 0 if the lost records belong to no slot, negative if no record was
+     * lost}
+     */
     long damagedUpTo() {
         return damagedUpTo;
     }
 
-    /** {@return whether this storage has voted, may have voted, was allowed to vote, or holds its cluster's history} */
+    /**
+     * {@return whether the node has voted with this data directory, may have voted, was allowed to vote, or holds its
+     * cluster's history}
+     */
     boolean hasVoted() {
         return restored
                 || voted
@@ -116,7 +127,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
                 || journalMetadata.installed() > 0;
     }
 
-    /** {@return whether this storage may vote without confirmation from the other initial members} */
+    /** {@return whether the node may vote without waiting for the other initial members to confirm its storage id} */
     boolean isConfirmed() {
         return voted || journalMetadata.isConfirmed();
     }

@@ -32,9 +32,10 @@ public final class ProtocolNumbers {
     }
 
     /**
-     * {@return the size at which a batch is closed}
+     * {@return the size at which the leader stops adding commands to a batch}
      *
-     * @param frameBytes the largest frame that every member accepts; this node may be configured with a larger one
+     * @param frameBytes the largest frame that every member accepts; this node may be configured with a larger frame
+     *     limit
      */
     public static int batchBytes(Limits limits, int frameBytes) {
         return Math.min(limits.batchBytes(), frameBytes - FRAME_OVERHEAD_BYTES);
@@ -48,8 +49,8 @@ public final class ProtocolNumbers {
     public static Parameters parameters(NodeSettings<?, ?> settings, NodeIdentity identity, FeatureLevels agreed) {
         Limits limits = settings.limits();
         Timing timing = settings.timing();
-        // A chunk ends with the value that fills it. The chunk including that value must fit into a frame, both now and
-        // after the limits are raised.
+        // Values are added to a chunk until it reaches the chunk size, so the last value may exceed that size. The
+        // whole chunk must still fit into a frame, both now and after the limits are raised.
         int most = Math.min(
                 chunkCapacity(limits.frameBytes(), limits.valueBytes(), limits),
                 chunkCapacity(identity.frameBytes(agreed), identity.valueBytes(agreed), limits));

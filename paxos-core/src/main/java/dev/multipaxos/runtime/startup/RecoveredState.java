@@ -9,11 +9,12 @@ import dev.multipaxos.runtime.snapshot.InitialSnapshotState;
 /**
  * The state that a node recovers from its storage ({@link StorageRecovery}).
  *
- * @param durable the acceptor's durable state; all slots up to its {@code executed} have been executed
+ * @param durable the acceptor's durable state; all slots up to the value of its {@code executed} field have been
+ *     executed
  * @param lost the slots whose records the journal has lost
  * @param journalMetadata the journal state that belongs to no slot
  * @param initialSnapshotState the initial state for snapshot management
- * @param confirmed whether this storage may vote without confirmation from the other initial members
+ * @param confirmed whether the node may vote without waiting for the other initial members to confirm its storage id
  */
 public record RecoveredState(
         NodeIdentity identity,
@@ -24,8 +25,10 @@ public record RecoveredState(
         boolean confirmed) {
 
     /**
-     * {@return the slot up to which chosen values must not be read from the journal} An installed snapshot supersedes
-     * them. If records are lost, the record of such a snapshot may be among them.
+     * {@return the slot up to which chosen values must not be read from the journal} A snapshot that was installed from
+     * another member supersedes the journal's values for the slots that it covers. If the journal has lost records, the
+     * record of such a snapshot may be lost too, so the result is then at least the slot up to which the journal was
+     * trimmed.
      */
     public long silentUpTo() {
         return initialSnapshotState.isDamaged()

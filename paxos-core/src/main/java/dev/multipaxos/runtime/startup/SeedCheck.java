@@ -20,12 +20,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Checks that the seeds of a joining node belong to the cluster in its data directory. A node that is not a member
- * stops if its seeds lead only to another cluster, and takes no part in the protocol while the first requests are
- * pending. A member only logs a warning, because its cluster may need it.
+ * Checks that the seeds of a joining node (the addresses passed to {@code join}) belong to the cluster that is recorded
+ * in the node's data directory. A node that is not a member takes no part in the protocol while the first requests to
+ * its seeds are pending. Such a node stops if its seeds lead only to another cluster. A member only logs a warning in
+ * that case, because the cluster may need that member.
  *
- * <p>The only member of a cluster waits for the first requests too. It needs no peer to acknowledge a command, so only
- * a seed can reveal in time that its directory is a copy from before the cluster grew.
+ * <p>A node that is the only member of its cluster also waits for the first responses. Its data directory could be an
+ * old copy from before the cluster grew. Such a node acknowledges commands without contacting any peer, so only a seed
+ * can reveal the old copy in time.
  *
  * <p>Owned by the event loop. Responses arrive on the transport's threads.
  */
@@ -59,14 +61,15 @@ public final class SeedCheck {
                 : joinConfig.seeds().stream()
                         .filter(seed -> !seed.equals(joinConfig.address()))
                         .toList();
-        this.confirmed = seeds.isEmpty() || identity.bootCount() == 1; // a seed has just supplied the cluster
+        // at the first start, the cluster's identity has just come from a seed
+        this.confirmed = seeds.isEmpty() || identity.bootCount() == 1;
         boolean isAlone = replica.register().isOnly(identity.node());
         this.soleMemberTop = isAlone ? Math.max(replica.top(), replica.chosenUpTo()) : -1;
         this.pending =
                 !confirmed && mayStop() && (isAlone || !replica.register().isMember(identity.node()));
     }
 
-    /** A host can hold replicas without being a member of the catalog. */
+    /** This check never stops a host, because a host can hold replicas without being a member of the catalog. */
     private boolean mayStop() {
         return identity.group() != BootstrapConfig.CATALOG;
     }
@@ -89,7 +92,7 @@ public final class SeedCheck {
      */
     public void sweep(boolean isMember, long nowNanos) {
         boolean isDue = !hasAsked || nowNanos - askedNanos >= ROUND_NANOS;
-        // read first, because a response is evaluated before its seed is removed
+        // read first, because a response is evaluated before its seed is removed from the awaited set
         boolean isComplete = awaited.isEmpty();
         String reason = outdated;
         if (reason != null) {
@@ -126,13 +129,15 @@ public final class SeedCheck {
         long cluster = BootstrapConfigCodec.clusterId(response.foundingRecord());
         long own = instanceId.getAsLong();
         if (cluster == identity.cluster() && !InstanceId.differ(response.instanceId(), own)) {
-            if (soleMemberTop >= 0 && response.version() > soleMemberTop) { // this node must have voted for that change
+            // as the only member, this node must have voted for that membership change
+            if (soleMemberTop >= 0 && response.version() > soleMemberTop) {
                 outdated = "the directory of node " + identity.node() + " is an old copy: it ends at slot "
                         + soleMemberTop + " with this node as the only member, but node " + response.node() + " at "
                         + seed + " knows of a membership change in slot " + response.version()
                         + ". Start the node with the original directory. If that is lost, replace this member";
             }
-            // Only another member is proof. A non-member may have been given the same wrong seed.
+            // Only a response from another member proves that the cluster is the right one. A non-member may have been
+            // given the same wrong seed.
             if (response.node() != identity.node() && response.register().isMember(response.node())) {
                 confirmed = true;
             }

@@ -5,7 +5,7 @@ import dev.multipaxos.runtime.snapshot.Snapshots;
 /**
  * The position of the state machine before the journal is replayed ({@link StateRestorer}).
  *
- * @param slot the last slot whose effects it holds
+ * @param slot the last slot whose effects the state machine holds
  * @param snapshot the restored snapshot, or {@link Snapshots.View#NONE}
  */
 record StateAtStart(long slot, Snapshots.View snapshot) {}

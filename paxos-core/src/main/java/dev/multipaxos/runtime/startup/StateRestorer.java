@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Restores the state machine from the newest usable snapshot, unless its own store is more recent. Used for one start,
- * before the replay.
+ * Restores the state machine from the newest usable snapshot, unless the state machine's own store is more recent. Used
+ * for one start, before the replay.
  */
 final class StateRestorer {
     private static final Logger LOG = NodeLog.of(StateRestorer.class);
@@ -45,7 +45,7 @@ final class StateRestorer {
     /**
      * Restores the state machine.
      *
-     * @param opened the result of opening the state machine's own store; 0 if it has none
+     * @param opened the result of opening the state machine's own store; 0 if the state machine has no store
      * @return the resulting position of the state machine
      * @throws StorageException if no snapshot, log or other member can supply the required state
      */
@@ -53,7 +53,8 @@ final class StateRestorer {
         long held = Math.max(0, opened);
         try {
             if (execution.isDurable() && held >= trimmedUpTo) {
-                return new StateAtStart(held, Snapshots.View.NONE); // its snapshots are only for other members
+                // a state machine with its own store takes snapshots only for other members
+                return new StateAtStart(held, Snapshots.View.NONE);
             }
             Snapshots.View tried = tryOut(held);
             if (tried != null) {
@@ -63,7 +64,8 @@ final class StateRestorer {
             if (restored != null) {
                 checkAllWasRead(restored.slot());
                 if (restored.slot() < trimmedUpTo) {
-                    // The previous run received the snapshot while rebuilding, and stopped before it finished.
+                    // The previous run received the snapshot while rebuilding, and stopped before the rebuild was
+                    // complete.
                     LOG.warn(
                             "node {}: its snapshot ends at slot {}, but its log begins after slot {}; it"
                                     + " fetches the missing slots from the other members",
@@ -112,8 +114,9 @@ final class StateRestorer {
     }
 
     /**
-     * Restores the unverified snapshot, if there is one. It is promoted if the state machine reads all of it; otherwise
-     * {@link Snapshots} decides what to do with it.
+     * Restores the unverified snapshot, if there is one. A snapshot is unverified until it has been restored
+     * successfully. If the state machine reads the whole snapshot, the snapshot is promoted to a regular snapshot.
+     * Otherwise {@link Snapshots} decides whether to keep it.
      *
      * @return the snapshot; null if none is usable, in which case the previous snapshot and the log hold the whole
      *     state
@@ -142,8 +145,8 @@ final class StateRestorer {
      * Restores the newest intact snapshot that is ahead of the state machine.
      *
      * @return the snapshot; null if none is ahead
-     * @throws StorageException {@code DAMAGED} if some are ahead but none of them is intact; {@code IO_FAILED} if the
-     *     newest cannot be read
+     * @throws StorageException {@code DAMAGED} if some snapshots are ahead but none of them is intact; {@code
+     *     IO_FAILED} if the newest snapshot cannot be read
      */
     private Snapshots.@Nullable View restoreNewest(long held) throws StorageException {
         SnapshotStore.Id id = store.latest(settings.group());
@@ -166,8 +169,10 @@ final class StateRestorer {
     }
 
     /**
-     * Fails the start if a snapshot that was unreadable has become readable. The only member cannot fetch the state
-     * from a peer, but its next start may be able to read the snapshot.
+     * Fails the start if a snapshot that was unreadable has become readable. This check applies only to a node that is
+     * the only member of its cluster. Such a node cannot fetch the state from a peer, but it may be able to read the
+     * snapshot at its next start.
+     *
      * @throws StorageException {@code IO_FAILED} if there is such a snapshot, and the restored state ends before the
      *     log begins
      */

@@ -10,12 +10,14 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Decides which peers this node accepts log entries, snapshots and claims of progress from. Any process that knows the
- * cluster's address can connect as a joining node, with any state, so only members and the leader qualify.
+ * Decides which peers may supply this node with log entries, snapshots and reports of how far the log is chosen. Any
+ * process that knows the cluster's address can connect as a joining node, with any state, so only members and the
+ * leader qualify.
  *
- * <p>There is one exception. A node that missed membership changes may reach none of the members that it knows, and
- * then it can only learn of the changes from a node that it does not know as a member. It accepts such a peer if the
- * peer has verified its own store, or has none. Owned by the event loop.
+ * <p>There is one exception. A node that missed membership changes may be unable to reach a quorum of the members that
+ * it knows. It can then learn of the changes only from a peer that it does not know as a member. The node accepts such
+ * a peer if the peer has verified that its state machine's store belongs to this cluster, or if the peer has no store.
+ * Owned by the event loop.
  */
 public final class StateSources {
 
@@ -64,7 +66,7 @@ public final class StateSources {
         return members.isPhase1Quorum(reached);
     }
 
-    /** Accepts and heartbeats are not listed: only a node that a quorum has elected sends them. */
+    /** Accept and Heartbeat messages need no check here, because their sender was elected by a quorum. */
     private static long claimedProgress(Message message) {
         if (message instanceof Message.PreVote request) {
             return request.chosenUpTo();

@@ -52,7 +52,8 @@ public final class StorageRecovery {
     private final SlotExecution slots;
     private final AtomicBoolean executed;
     private final RecordAppender records;
-    private boolean importPending; // the store holds existing data, and has yet to store slot 1
+    // the state machine's store holds data from before the cluster existed, and has not recorded slot 1 yet
+    private boolean importPending;
 
     /**
      * Creates the recovery.
@@ -82,8 +83,8 @@ public final class StorageRecovery {
      * Runs the recovery.
      *
      * @param opened the identity of the storage
-     * @throws StorageException if the storage cannot be read, or has voted in a cluster with another bootstrap
-     *     configuration; in that case nothing was executed
+     * @throws StorageException if the storage cannot be read, or if the node has voted in a cluster with another
+     *     bootstrap configuration; in that case nothing was executed
      */
     public RecoveredState recover(DurableStorage.Identity opened, TimeSource time) throws StorageException {
         long begun = System.nanoTime();
@@ -172,8 +173,8 @@ public final class StorageRecovery {
     }
 
     /**
-     * Checks that a restored initial member that has not voted yet holds exactly the restored history: no less, and no
-     * later slot of the old cluster.
+     * Checks an initial member whose data directory was restored from another cluster, and that has not voted yet. The
+     * member must hold the whole restored history, and must not hold any later slot of the old cluster.
      */
     private void checkRestored(BootstrapConfig.Origin origin, long begun, long executed) throws StorageException {
         if (begun > origin.slot()) {
@@ -196,8 +197,9 @@ public final class StorageRecovery {
     }
 
     /**
-     * Checks that this version supports the storage, and that no refusal is recorded. Runs before any application state
-     * is accessed, because the state machine's store may also have been written by a later version.
+     * Checks that this version supports the storage, and that the storage contains no record that forbids the node to
+     * participate (a refusal). Runs before any application state is accessed, because the state machine's store may
+     * also have been written by a later version.
      */
     private void checkRequired() throws StorageException {
         Bytes required = storage.required();
@@ -273,8 +275,9 @@ public final class StorageRecovery {
     }
 
     /**
-     * Records that the store covers slot 1, as a snapshot would. No journal has a value for that slot, so no node can
-     * rebuild its state from the log alone and miss the data.
+     * Records that the existing data in the state machine's store covers slot 1, as a snapshot would. No journal has a
+     * value for that slot. Other nodes therefore cannot build their state from the log alone, which would leave them
+     * without the existing data.
      */
     private void recordImport(JournalMetadata journalMetadata) throws StorageException {
         if (journalMetadata.installed() == 0) {
@@ -292,7 +295,10 @@ public final class StorageRecovery {
         }
     }
 
-    /** Keeps the restart point of an earlier start that met no peer, or else records a new one. */
+    /**
+     * Keeps the {@link RestartPoint} of an earlier start if the node has had no contact with a peer since then.
+     * Otherwise records a new restart point.
+     */
     private RestartPoint restartPoint(JournalAtStart journal, DurableStorage.Identity opened, long token)
             throws StorageException {
         RestartPoint kept = journal.restartPoint();
@@ -309,7 +315,10 @@ public final class StorageRecovery {
         return point;
     }
 
-    /** Checks the levels that accepted values require, because they may have been chosen without this node knowing. */
+    /**
+     * Checks that this node supports the feature levels that its accepted values require. Those values may have been
+     * chosen without this node's knowledge.
+     */
     private void checkVotes(Durable durable) {
         for (Message.Entry entry : durable.entries()) {
             FeatureLevels raised = FeatureLevelUpgrade.raisedBy(entry.value());
@@ -320,9 +329,9 @@ public final class StorageRecovery {
     }
 
     /**
-     * Replaces the bootstrap configuration of a storage that has never voted (decision 32). Pinned peers are kept under
-     * the cluster in which they were met, so that the node still rejects their duplicates if the correction is
-     * reverted.
+     * Replaces the bootstrap configuration of a node that has never voted (decision 32). The recorded storage ids of
+     * the peers are kept, each with the id of the cluster in which it was recorded. If the original configuration is
+     * restored later, the node therefore still rejects duplicates of those peers.
      */
     private void foundAnew(BootstrapCheck corrected, JournalMetadata journalMetadata) throws StorageException {
         for (PeerStorageRecord peer : List.copyOf(journalMetadata.pinned())) {
@@ -340,7 +349,10 @@ public final class StorageRecovery {
                 BootstrapCheck.differences(founded.record(), "at bootstrap", corrected.record(), "now"));
     }
 
-    /** Lost data can only be fetched from other members, so the start fails if there are none. */
+    /**
+     * Lost data can only be fetched from other members, so the start fails if data is lost and there are no other
+     * members.
+     */
     private void checkRepairable(Durable durable) throws StorageException {
         boolean isWhole = !durable.isRebuilding() && durable.unknown().isEmpty();
         if (isWhole) {
@@ -374,10 +386,10 @@ public final class StorageRecovery {
     }
 
     /**
-     * Records the initial slot as installed if the snapshot or the state machine's own store is ahead of the journal.
-     * That happens if a member's snapshot became durable before the record of its installation, or if a chosen value
-     * was executed while the journal still holds this node's vote for another value. Such a vote must never be mistaken
-     * for the chosen value.
+     * Writes an {@code Installed} record for the state machine's initial slot if the snapshot or the state machine's
+     * own store is ahead of the journal. This happens in two cases. A snapshot from another member may have become
+     * durable before the record of its installation did. Or a chosen value may have been executed while the journal
+     * still held this node's vote for another value. Such a vote must never be mistaken for the chosen value.
      */
     private void vouchFor(long slot, JournalMetadata journalMetadata) throws StorageException {
         if (journalMetadata.vouchesFor(slot)
@@ -397,7 +409,10 @@ public final class StorageRecovery {
         return execution.members().now().isOnly(settings.node());
     }
 
-    /** Derives an incarnation id. No two runs of a storage or its copies start at the same reading of both clocks. */
+    /**
+     * Derives an id for this run from the wall clock and the monotonic clock. No two runs start at the same readings of
+     * both clocks, even if one of them uses a copy of the data directory.
+     */
     private static long lifeId(TimeSource time) {
         return new SplittableRandom(time.currentTimeMillis() * 1_000_003 ^ time.nanoTime()).nextLong() | 1;
     }

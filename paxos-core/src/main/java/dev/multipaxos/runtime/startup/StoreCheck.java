@@ -15,14 +15,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Verifies at startup that the store of a {@link DurableStateMachine} belongs to the node's data directory, before any
- * command is applied to the store or any record about it is written.
+ * Verifies at startup that the store of a {@link DurableStateMachine} belongs to the node's data directory. The check
+ * runs before any command is applied to the store, and before any record about the store is written.
  *
  * <ul>
- * <li>A store with a binding must name this storage and this cluster.
- * <li>A store of an earlier version has no binding. The directory must have a log, and the store's log time must not
- *     contradict the timestamps in that log.
- * <li>Existing data can only be the initial state of a cluster that this node bootstraps alone.
+ * <li>A store's binding records a storage id and a cluster id. If the store has a binding, these ids must match this
+ *     data directory and this cluster.
+ * <li>A store that was written by an earlier version of the library has no binding. In that case, the directory must
+ *     have a log, and the store's log time must not contradict the timestamps in that log.
+ * <li>A store that reports {@link DurableStateMachine#EXISTING_DATA} is accepted only as the initial state of a cluster
+ *     that this node bootstraps alone.
  * </ul>
  */
 final class StoreCheck {
@@ -48,8 +50,9 @@ final class StoreCheck {
     private long chosenUpTo;
     private long installed;
     private long highestMillis;
-    private long chosenMillis; // the highest timestamp of a chosen batch that the store must have applied
-    private final TreeMap<Long, Long> votedMillis = new TreeMap<>(); // by slot, until the slot is known to be chosen
+    private long chosenMillis; // the highest timestamp among the chosen batches that the store must have applied
+    // the timestamp of each slot's vote, kept until the slot is known to be chosen
+    private final TreeMap<Long, Long> votedMillis = new TreeMap<>();
 
     /**
      * Runs the checks that need no journal.
@@ -73,7 +76,8 @@ final class StoreCheck {
                 ? Kind.EXISTING_DATA
                 : opened > 0 && binding == null ? Kind.UNBOUND : Kind.VERIFIED;
         this.hasLog = trimmedUpTo > 0 || (kind != Kind.VERIFIED && hasSnapshot());
-        // If a store has a slot but none of the library's entries, the application assigned that slot, not another log.
+        // If a store reports a slot but contains none of the library's entries, the application assigned that slot
+        // itself. The slot does not come from another cluster's log.
         this.mayBootstrap = isOnlyFounder(bootstrapCheck.configured())
                 && execution.identity().instanceId() == InstanceId.PENDING;
         if (binding != null && (binding.storageId() != storageId || binding.cluster() != bootstrapCheck.cluster())) {

@@ -21,12 +21,16 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Encodes and decodes the commands, responses and state of the catalog. Stateless and thread-safe. */
+/**
+ * Encodes and decodes the commands, responses and state of the catalog, the group that lists all groups and their
+ * replicas. Stateless and thread-safe.
+ */
 public final class CatalogCodec {
 
     /**
      * The complete state of a catalog.
-     * @param lastNumber the highest number assigned to a group or placement
+     *
+     * @param lastNumber the highest number assigned to a group or to a placement (a group's replica on one host)
      * @param hosts the hosts, ascending
      * @param groups the groups, ascending
      */
@@ -143,7 +147,8 @@ public final class CatalogCodec {
     }
 
     /**
-     * Reads a length-prefixed message. Protobuf's own method accepts a message that is truncated between two fields.
+     * Reads a length-prefixed message. Protobuf's own method is not used, because it accepts a message that is
+     * truncated between two fields.
      */
     private static byte[] nextPart(InputStream in) throws IOException {
         int first = in.read();

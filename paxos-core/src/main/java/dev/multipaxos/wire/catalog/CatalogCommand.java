@@ -3,29 +3,29 @@ package dev.multipaxos.wire.catalog;
 import java.util.List;
 
 /**
- * A command that changes the catalog. Every command is idempotent. {@code heard} lists the hosts that the sender can
- * reach.
+ * A command that changes the catalog, which lists all groups and their replicas. Every command is idempotent. If a
+ * command has a {@code heard} field, that field lists the hosts that the sender can reach.
  */
 public sealed interface CatalogCommand {
 
-    /** A host has started. */
+    /** Reports that a host has started. */
     record Announce(HostEntry host) implements CatalogCommand {}
 
     /** Creates a group with this name on {@code replicas} hosts. */
     record Create(String type, String name, int replicas, List<Integer> heard) implements CatalogCommand {}
 
-    /** Removes a group. With {@code force}, its name is released immediately. */
+    /** Removes a group. With {@code force}, the group's name becomes available again immediately. */
     record Remove(String name, boolean force) implements CatalogCommand {}
 
-    /** A host will never again run a group that is being removed. */
+    /** Reports, during the removal of a group, that the given host will never run that group again. */
     record Ended(int group, int host) implements CatalogCommand {}
 
     /** Moves a group from one host to another. */
     record Move(String name, int from, int to) implements CatalogCommand {}
 
     /**
-     * Reports that a move is complete: the group's members now match its remaining placements. {@code number}
-     * identifies the placement that was the newest at that time.
+     * Reports that a move is complete: the group's members now match its remaining placements (the assignments of its
+     * replicas to hosts). {@code number} identifies the placement that was the newest when the move completed.
      */
     record Moved(int group, int number) implements CatalogCommand {}
 
@@ -40,6 +40,7 @@ public sealed interface CatalogCommand {
 
     /**
      * The result of a command.
+     *
      * @param number the id of the affected group, or the number of groups being moved
      * @param refusal why the command was rejected; empty on success
      * @param passing whether the rejection is transient, so that a retry may soon succeed

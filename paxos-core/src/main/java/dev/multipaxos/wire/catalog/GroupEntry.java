@@ -7,13 +7,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The catalog's entry for a group.
+ *
  * @param id the group id, which is never reused
  * @param type the name of the group's type
  * @param name the group's name
  * @param founders the hosts on which the group was created, ascending
  * @param placements the group's replicas, oldest first
  * @param preferred the preferred leader's host; 0 if there is no preference
- * @param ending whether the group is being removed, in which case the placements are those that may still be running
+ * @param ending whether the group is being removed; if so, {@code placements} lists only the replicas that may still be
+ *     running
  */
 public record GroupEntry(
         int id,
@@ -26,9 +28,11 @@ public record GroupEntry(
 
     /**
      * One assignment of a group's replica to a host.
-     * @param member the member id: the host id plus 10,000 for each move of the group, including the move that created
-     *     this placement. This lets a group return to a host although member ids are never reused
-     * @param number the key of the placement in the host's storage, unique on that host
+     *
+     * @param member the member id, which is the host id plus 10,000 times the number of the group's moves, including
+     *     the move that created this placement. Member ids are never reused, but with this formula a group can return
+     *     to an earlier host under a new member id
+     * @param number the number that identifies the placement in the host's data directory; it is unique on that host
      * @param leaving whether another placement is replacing this one
      */
     public record Placement(int member, int number, boolean leaving) {
@@ -100,7 +104,8 @@ public record GroupEntry(
     }
 
     /**
-     * {@return a copy in which the group is moving from one host to another, where its placement has the given number}
+     * {@return a copy in which the group is moving from one host to another} The placement on the new host has the
+     * given number.
      */
     public GroupEntry moved(int from, int to, int number) {
         List<Placement> all = new ArrayList<>(placements);

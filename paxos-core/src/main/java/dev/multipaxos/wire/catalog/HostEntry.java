@@ -7,9 +7,9 @@ import java.util.List;
  *
  * @param id the host id
  * @param storageId the host's permanent storage id; 0 if the host was retired before it reported one
- * @param types the names of the group types that it supports
- * @param groupsMax the maximum number of groups that it accepts
- * @param retired whether the host is being drained of groups and then removed
+ * @param types the names of the group types that the host supports
+ * @param groupsMax the maximum number of groups that the host accepts
+ * @param retired whether the host is retired, which means that its groups are moved away and the host is then removed
  */
 public record HostEntry(int id, long storageId, List<String> types, int groupsMax, boolean retired) {
 

@@ -11,34 +11,36 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The coalesced heartbeat that one host sends to another on behalf of all their groups ({@code
+ * The single heartbeat that one host sends to another on behalf of all the groups that they share ({@code
  * docs/internals/hosts.md}).
  *
  * @param sender the sender's identity and health
- * @param heard acknowledges the heartbeats and claims that the sender has received from the receiver
+ * @param heard the sender's acknowledgement of the heartbeats and claims that came from the other host; a claim is a
+ *     host's announcement that it leads a group
  * @param claims changes to the set of groups that the sender leads
  */
 public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
 
     /**
      * The identity and health of the sending host.
-     * @param storageId the id of its storage
-     * @param life the boot count of its storage
-     * @param position its durable journal position
+     *
+     * @param storageId the id of the host's data directory
+     * @param life the host's boot count, which increases each time its data directory is opened
+     * @param position the position up to which the host's journal is durable
      * @param number the sequence number of this heartbeat since the host started
-     * @param inTouch the hosts with which it exchanges heartbeats in both directions, ascending
-     * @param load the total weight of the groups that it leads
-     * @param able whether its disk is healthy enough for it to lead
+     * @param inTouch the hosts with which the sender exchanges heartbeats in both directions, ascending
+     * @param load the total weight of the groups that the sender leads
+     * @param able whether the sender's disk is healthy enough for the sender to lead groups
      */
     public record Sender(
             long storageId, long life, long position, long number, List<Integer> inTouch, long load, boolean able) {}
 
     /**
-     * Acknowledges the heartbeats and claims that the sender has received from the receiver.
+     * Acknowledges the heartbeats and claims that the sender has received from the other host.
      *
-     * @param life the receiver's boot count in its last heartbeat; 0 if none arrived recently
+     * @param life the boot count in the other host's last heartbeat; 0 if no heartbeat arrived recently
      * @param number the sequence number of that heartbeat
-     * @param claims the number up to which the sender has all claims
+     * @param claims a claim number; the sender has received all claims up to this number
      * @param lacksClaims whether the sender knows that it is missing later claims
      */
     public record Heard(long life, long number, long claims, boolean lacksClaims) {}
@@ -49,9 +51,10 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
     /**
      * Announces that the sender leads a group. A claim carries the same information as a group heartbeat and is valid
      * until it is replaced.
+     *
      * @param group the group
      * @param ballot the leader's ballot; {@link Ballot#ZERO} if the sender no longer leads
-     * @param chosenUpTo the end of a prefix that was chosen while the sender led with this ballot
+     * @param chosenUpTo the last slot of a log prefix that was chosen while the sender led with this ballot
      */
     public record Claim(int group, Ballot ballot, long chosenUpTo) {
 
@@ -60,7 +63,9 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
         }
     }
 
-    /** The first part of the frame. An empty header identifies a heartbeat, because no other frame has one. */
+    /**
+     * The first part of the frame. An empty header identifies a heartbeat, because no other frame has an empty header.
+     */
     public static final Bytes HEAD = Bytes.wrap(new byte[1]);
 
     private static final Parser<HostProto.HostBeat> PARSER = HeaderFields.parser(HostProto.HostBeat.parser());
@@ -98,7 +103,8 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
 
     /**
      * Decodes a heartbeat.
-     * @param frame a frame for which {@link #isIn} is true; the rest of it is untrusted
+     *
+     * @param frame a frame for which {@link #isIn} is true; the bytes after the first are untrusted
      * @throws WireException if the frame is invalid
      */
     public static HostHeartbeat decode(Bytes frame) throws WireException {
@@ -141,7 +147,10 @@ public record HostHeartbeat(Sender sender, Heard heard, Claims claims) {
         return claims;
     }
 
-    /** Checks the range, because a truncating cast would attribute the claim to another group or leader. */
+    /**
+     * Checks that the id fits in an {@code int}, because a truncating cast would attribute the claim to another group
+     * or leader.
+     */
     private static int small(long id) throws WireException {
         if (id != (int) id) {
             throw HeaderFields.bad("a claim with the out-of-range id " + id);

@@ -30,8 +30,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Encodes and decodes frames between a client and a member. A frame is a head (a varint length and a {@code ClientHead}
- * of the schema) followed by a body (the application's bytes). Stateless and thread-safe.
+ * Encodes and decodes frames between a client and a member. A frame is a head followed by a body. The head is a varint
+ * length and a {@code ClientHead} message, which the schema defines. The body contains the application's bytes.
+ * Stateless and thread-safe.
  */
 public final class ClientCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -64,7 +65,7 @@ public final class ClientCodec {
         return head(of(message));
     }
 
-    /** Encodes a generated message as a length-prefixed head. */
+    /** Encodes an instance of a generated Protocol Buffers class as a length-prefixed head. */
     static Bytes head(DecodedHeader content) {
         HeaderWriter out = new HeaderWriter();
         content.writeTo(out);
@@ -87,8 +88,9 @@ public final class ClientCodec {
     /**
      * Returns the body of a message's frame.
      *
-     * @return the message's commands, query, result or other data, without copying; for {@link ClientMessage.Results},
-     *     the concatenated payloads, which are copied unless there is only one; empty if the message has no body
+     * @return the message's commands, query, result or other data, which are not copied. For {@link
+     *     ClientMessage.Results}, the body is the concatenated payloads, which are copied if there are several. The
+     *     result is empty if the message has no body
      */
     public static Bytes body(ClientMessage message) {
         if (message instanceof ClientMessage.Submit submit) {

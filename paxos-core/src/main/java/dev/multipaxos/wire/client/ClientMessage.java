@@ -34,9 +34,9 @@ public sealed interface ClientMessage {
      *
      * @param id the request id, chosen by the client
      * @param terms the freshness requirements
-     * @param known 0 for an ordinary read. Otherwise the {@link Digest} of the result that the client already has; the
-     *     member then responds when the result changes, or with {@link Status#UNKNOWN} after a few seconds without a
-     *     change
+     * @param known 0 for an ordinary read, or the {@link Digest} of the result that the client already has. If a digest
+     *     is given, the member responds when the result changes. After a few seconds without a change, the member
+     *     responds with {@link Status#UNKNOWN}
      * @param query the application's bytes, for {@code StateMachine.query}
      */
     record Query(long id, ReadTerms terms, long known, Bytes query) implements ClientMessage {
@@ -53,8 +53,8 @@ public sealed interface ClientMessage {
         /** The request was definitely not executed, because the member's queues are full. */
         OVERLOADED,
         /**
-         * The command was definitely not executed, because its sequence number is more than a session window ahead of
-         * the lowest pending one.
+         * The command was definitely not executed, because its sequence number exceeds the session's lowest pending
+         * sequence number by more than the session window.
          */
         OUTSIDE_WINDOW,
         /**
@@ -69,8 +69,9 @@ public sealed interface ClientMessage {
          */
         UNKNOWN,
         /**
-         * The query failed or the state machine does not support queries, or a command was executed but its result
-         * cannot be encoded or is too large for a frame. The payload is the reason, as text.
+         * For a query, either the query failed or the state machine does not support queries. For a command, the
+         * command was executed, but its result cannot be encoded or is too large for a frame. The payload is the
+         * reason, as text.
          */
         QUERY_FAILED,
         /** The group has stopped on this member. The client should try another member. */
@@ -88,7 +89,8 @@ public sealed interface ClientMessage {
      * @param session the command's session
      * @param sequence the command's sequence number
      * @param status the outcome
-     * @param payload the state machine's result; for a newly opened session, its id as 8 big-endian bytes
+     * @param payload the state machine's result; for a command that opened a session, the session id as 8 big-endian
+     *     bytes
      */
     record Result(long session, long sequence, Status status, Bytes payload) {}
 
@@ -96,7 +98,8 @@ public sealed interface ClientMessage {
      * The outcomes of all commands that have completed since the member's last flush.
      *
      * @param results one result per command
-     * @param slot a replica that has applied this slot reflects all these commands; 0 if the member does not report it
+     * @param slot a slot such that any replica that has applied it has also applied all these commands; 0 if the member
+     *     does not report a slot
      */
     record Results(List<Result> results, long slot) implements ClientMessage {
         /** Makes an immutable copy of the list. */
@@ -127,9 +130,9 @@ public sealed interface ClientMessage {
     }
 
     /**
-     * Requests a member's identity and its view of the membership, which a node needs to join the cluster. Any member
-     * can respond. While the connection lasts, the member also sends a client an update with id 0 whenever the members
-     * or their addresses change.
+     * Requests a member's identity and its view of the membership. A node needs this information to join the cluster.
+     * Any member can respond. While a client stays connected, the member also sends an update whenever the members or
+     * their addresses change. Such an update has the request id 0.
      *
      * @param id the request id, chosen by the sender
      */
@@ -141,11 +144,11 @@ public sealed interface ClientMessage {
      * @param id the request id
      * @param foundingRecord the cluster's encoded bootstrap configuration
      * @param node the id of the responding node
-     * @param register the membership state, as far as the member has applied the log
+     * @param register the membership state that results from the slots that the member has applied
      * @param contacts the addresses of the nodes
      * @param leader the leader known to the member, or 0
      * @param instanceId the member's {@link InstanceId}
-     * @param stale whether the node knows no leader or is still catching up, so that the membership may be out of date
+     * @param stale whether the membership may be out of date, because the node knows no leader or is still catching up
      */
     record Description(
             long id,
@@ -162,7 +165,7 @@ public sealed interface ClientMessage {
             contacts = List.copyOf(contacts);
         }
 
-        /** Creates the response of a version that reports neither an instance id nor staleness. */
+        /** Creates a response like those of library versions that report neither an instance id nor staleness. */
         public Description(
                 long id, Bytes foundingRecord, int node, Register register, List<Contact> contacts, int leader) {
             this(id, foundingRecord, node, register, contacts, leader, InstanceId.UNKNOWN, false);
@@ -237,18 +240,19 @@ public sealed interface ClientMessage {
     record ChangeProgress(ChangeStatus progress) implements ClientMessage {}
 
     /**
-     * Reports that the member is not the leader, so no part of the request was executed. It is also sent unsolicited
-     * when the leader changes.
+     * Reports that the member is not the leader, so no part of the request was executed. A member also sends this
+     * message without a request when the leader changes.
      *
      * @param id the id of the rejected {@link Submit} or {@link Query}; 0 if the message is only a notification
      * @param leader the leader known to the member, or 0
      * @param members every member's address, as {@code host:port}, by node id
-     * @param diskFull a human-readable description of the full disks, if the member could not accept commands even as
-     *     leader and knows no member that could; otherwise empty
+     * @param diskFull a human-readable description of the full disks, or empty. It is set if this member would be
+     *     unable to accept commands even as the leader, and knows no other member that would be able to accept them
      */
     record NotLeader(long id, int leader, Map<Integer, String> members, String diskFull) implements ClientMessage {
         /**
-         * Makes an immutable, sorted copy of the map. The order of {@code Map.copyOf} would differ between processes.
+         * Makes an immutable, sorted copy of the map. {@code Map.copyOf} is not used, because its iteration order would
+         * differ between processes.
          */
         public NotLeader {
             members = Collections.unmodifiableMap(new TreeMap<>(members));
@@ -273,13 +277,14 @@ public sealed interface ClientMessage {
         /** Return the chosen values starting at a slot. */
         LOG,
         /**
-         * Pass a linearizable read barrier, and return the last executed slot. A member that does not know this task
-         * treats it as {@link #STATUS}.
+         * Wait until the member could serve a linearizable read, and return the last executed slot. A member whose
+         * version does not support this task treats it as {@link #STATUS}.
          */
         READ_INDEX,
         /**
-         * Finish the key rotation. {@code slot} is a token that identifies the rotation, and {@code bytes} is its
-         * deadline in milliseconds. The response is {@code UNKNOWN} until the rotation has ended.
+         * Finish the key rotation. In the request, {@code slot} is a token that identifies the rotation, and {@code
+         * bytes} is the rotation's deadline in milliseconds. The response is {@code UNKNOWN} until the rotation has
+         * ended.
          */
         ROTATE_KEYS
     }
@@ -311,8 +316,8 @@ public sealed interface ClientMessage {
      *
      * @param id the request id
      * @param status the outcome. {@code UNKNOWN} means that the operation is still running and the request should be
-     *     repeated, {@code OVERLOADED} that the member is busy, {@code OUTSIDE_WINDOW} that the log starts at a later
-     *     slot, and {@code REFUSED} that the operator is not authorized
+     *     repeated. {@code OVERLOADED} means that the member is busy. {@code OUTSIDE_WINDOW} means that the log starts
+     *     after the requested slot. {@code REFUSED} means that the operator is not authorized
      * @param slot for {@code HAND_OVER}, the id of the new leader; for {@code SNAPSHOT}, the snapshot's last slot; for
      *     {@code LOG}, the last slot whose chosen value the member can provide
      * @param bytes for {@code SNAPSHOT}, the snapshot's size
@@ -331,7 +336,8 @@ public sealed interface ClientMessage {
      * Wraps a frame that is sent to or from one of a host's groups.
      *
      * @param group the group id, which is never reused by a later group with the same name
-     * @param frame a head and a body, as between a client and a member; empty to make the group forget the client
+     * @param frame the inner frame, with a head and a body like any frame between a client and a member. An empty frame
+     *     makes the group forget the client
      */
     record Routed(int group, Bytes frame) implements ClientMessage {}
 
@@ -354,14 +360,14 @@ public sealed interface ClientMessage {
     }
 
     /**
-     * The response to {@link Locate}. It may be out of date, unless it reports that the group does not exist.
+     * The response to {@link Locate}. The response may be out of date, unless it reports that the group does not exist.
      *
      * @param id the request id
-     * @param group the group id; 0 if no group had that name at some time after the request arrived
-     * @param hosts the hosts of the group, or its hosts after the move if it is being moved
+     * @param group the group id; 0 if, at some moment after the request arrived, no group had that name
+     * @param hosts the hosts of the group; if the group is being moved, the hosts that it will have after the move
      * @param presence the state of the group on the responding host
      * @param leader the host that leads the group; 0 if the responding host does not know
-     * @param mindsSessions whether the group runs on the responding host with a state machine that is notified when a
+     * @param mindsSessions whether the group runs on the responding host and its state machine is notified when a
      *     session ends
      */
     record Located(long id, int group, List<Integer> hosts, Presence presence, int leader, boolean mindsSessions)

@@ -35,7 +35,8 @@ public record ReadTerms(Guarantee guarantee, long afterSlot, long ageNanos) {
      * Creates terms from an application's request.
      *
      * @param guarantee the name of the guarantee
-     * @param afterSlot the slot to reflect; {@link Long#MAX_VALUE} if it is unknown, so the read must see every write
+     * @param afterSlot the slot to reflect; {@link Long#MAX_VALUE} if that slot is unknown, in which case the read must
+     *     see every write
      */
     public static ReadTerms of(String guarantee, long afterSlot, long ageNanos) {
         Guarantee wanted = Guarantee.valueOf(guarantee);
@@ -45,7 +46,10 @@ public record ReadTerms(Guarantee guarantee, long afterSlot, long ageNanos) {
         return new ReadTerms(wanted, afterSlot, ageNanos);
     }
 
-    /** {@return whether earlier library versions lack this kind of read, and get a linearizable one instead} */
+    /**
+     * {@return whether earlier library versions do not support this kind of read} Such versions receive a linearizable
+     * read instead.
+     */
     public boolean isOfLevelReads() {
         return guarantee == Guarantee.QUORUM || afterSlot != 0 || ageNanos != 0;
     }

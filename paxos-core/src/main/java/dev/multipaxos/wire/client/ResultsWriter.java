@@ -10,14 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the frame of a {@link ClientMessage.Results} incrementally. This avoids an object per result and lists of
- * them, which cost 55 bytes of garbage for each command that a leader responds to. The writer is reusable.
+ * Builds the frame of a {@link ClientMessage.Results} incrementally. The writer thereby avoids allocating an object for
+ * each result and lists of those objects. Those allocations would cost 55 bytes of garbage for each command that a
+ * leader responds to. The writer is reusable.
  *
  * <p>Not thread-safe.
  */
 public final class ResultsWriter {
 
-    /** Buffers that grew for more than this many results are released instead of reused. */
+    /** If a frame had more than this many results, its buffers are discarded instead of reused. */
     private static final int KEPT_MAX = 1_024;
 
     private HeaderWriter out = new HeaderWriter();
@@ -59,7 +60,7 @@ public final class ResultsWriter {
         return head.finish();
     }
 
-    /** {@return the body: all payloads concatenated, which is a copy unless there is only one} */
+    /** {@return the body, which is all payloads concatenated} The payloads are copied if there are several. */
     public Bytes body() {
         return HeaderFields.concatenated(payloads);
     }

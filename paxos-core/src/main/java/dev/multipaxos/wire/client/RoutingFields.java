@@ -11,7 +11,7 @@ import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
 import java.io.IOException;
 
-/** The part of {@link ClientCodec} that only hosts and their clients need. */
+/** The part of {@link ClientCodec} that is needed only by hosts and their clients. */
 final class RoutingFields {
     private static final Parser<ClientProto.Routed> ROUTED = HeaderFields.parser(ClientProto.Routed.parser());
     private static final Parser<ClientProto.Locate> LOCATE = HeaderFields.parser(ClientProto.Locate.parser());

@@ -15,23 +15,26 @@ import java.util.OptionalLong;
 public sealed interface ControlMessage {
 
     /**
-     * Commands for the leader to propose. They are never forwarded a second time. The sender learns the outcome by
-     * applying the log itself.
+     * Commands for the leader to propose. The receiver never forwards the commands to another node. The sender learns
+     * the outcome by applying the log itself.
+     *
      * @param id the request id, chosen by the sender
      * @param commands the commands, in the layout of {@link Commands}
      */
     record Forward(long id, Bytes commands) implements ControlMessage {}
 
     /**
-     * A {@link Forward} was rejected before any of its commands entered a slot.
+     * Reports that a {@link Forward} was rejected before any of its commands entered a slot.
+     *
      * @param id the id of the forward
-     * @param overloaded true if the rejecting node leads but its queues are full; false if it does not lead
+     * @param overloaded true if the rejecting node is the leader but its queues are full; false if it is not the leader
      * @param leader the leader known to the rejecting node, or 0
      */
     record ForwardRefused(long id, boolean overloaded, int leader) implements ControlMessage {}
 
     /**
-     * One command of a {@link Forward} was permanently rejected and did not enter the log.
+     * Reports that one command of a {@link Forward} was permanently rejected and did not enter the log.
+     *
      * @param forward the id of the forward
      * @param session the command's session
      * @param sequence the command's sequence number
@@ -40,23 +43,26 @@ public sealed interface ControlMessage {
     record CommandRefused(long forward, long session, long sequence, String why) implements ControlMessage {}
 
     /**
-     * Requests the slot after which a linearizable read may run.
+     * Requests the slot that must be applied before a linearizable read may run.
+     *
      * @param id the request id, chosen by the sender
      */
     record ReadIndex(long id) implements ControlMessage {}
 
     /**
      * The response to {@link ReadIndex}.
+     *
      * @param id the request id
      * @param ready true if {@code slot} is valid; false if the responding node does not lead
-     * @param slot the slot after which the read may run
+     * @param slot the slot that must be applied before the read may run
      * @param leader the leader known to the responding node, or 0
      */
     record ReadIndexReply(long id, boolean ready, long slot, int leader) implements ControlMessage {}
 
     /**
      * Identifies a snapshot of the group. Members may serialize the same state differently, so chunks can be combined
-     * only if all fields are equal.
+     * only if their snapshot ids are equal in all fields.
+     *
      * @param slot the last slot whose effects the snapshot includes
      * @param bytes the size in bytes
      * @param checksum the CRC-32C of all bytes
@@ -68,58 +74,66 @@ public sealed interface ControlMessage {
 
     /**
      * Requests a chunk of a snapshot. The response, if any, is a {@link SnapshotChunk} or a {@link SnapshotGone}.
+     *
      * @param id the snapshot
      * @param offset the first byte requested
-     * @param maxBytes the maximum chunk size; 0 requests no data and signals that the sender still needs the log after
-     *     the snapshot
+     * @param maxBytes the maximum chunk size; 0 requests no data, and only signals that the sender still needs the
+     *     slots that follow the snapshot
      */
     record SnapshotRequest(SnapshotId id, long offset, int maxBytes) implements ControlMessage {}
 
     /** A chunk of a snapshot, starting at byte {@code offset}. */
     record SnapshotChunk(SnapshotId id, long offset, Bytes bytes) implements ControlMessage {}
 
-    /** The sender no longer has the requested snapshot. */
+    /** Reports that the sender no longer has the requested snapshot. */
     record SnapshotGone(SnapshotId id) implements ControlMessage {}
 
     /**
-     * A witness requests a snapshot so that it can truncate its log. The response, if any, is a {@link SnapshotOffer}.
-     * @param fromSlot the slot that the snapshot must at least cover
+     * A request for a snapshot, which a witness sends in order to trim its journal. The response, if any, is a {@link
+     * SnapshotOffer}.
+     *
+     * @param fromSlot a slot that the snapshot must include
      */
     record SnapshotWanted(long fromSlot) implements ControlMessage {}
 
     /**
      * Asks the leader to transfer leadership. The sender learns of the new leader in the same way as all other members.
+     *
      * @param to the new leader; 0 for the most up-to-date member
      */
     record HandOver(int to) implements ControlMessage {}
 
     /**
-     * The response to {@link HandOver} if the sender remains the leader.
-     * @param to the target of the request
+     * The response to {@link HandOver} if the leader keeps its leadership.
+     *
+     * @param to the new leader that the request asked for
      * @param why a human-readable reason
      */
     record HandOverRefused(int to, String why) implements ControlMessage {}
 
     /**
-     * Reports whether the sender's disk is too full to accept values. Sent on each change, and periodically while the
-     * disk is full.
+     * Reports whether the sender's disk is too full to accept values. The message is sent whenever this condition
+     * changes, and periodically while the disk is full.
+     *
      * @param why a human-readable description; empty if the disk is no longer full
      */
     record DiskFull(String why) implements ControlMessage {}
 
     /**
-     * A digest of the sender's state machine results over an interval of the log, used to detect divergence.
+     * A digest of the results that the sender's state machine returned for an interval of the log. Members compare
+     * these digests to detect divergence.
+     *
      * @param upTo the last slot of the interval
      * @param program a fingerprint of the build; digests with different fingerprints are not compared
-     * @param commands the number of commands whose results are hashed; 0 if results are not covered
+     * @param commands the number of commands whose results are hashed; 0 if the digest does not cover results
      * @param answers the checksum of these results
-     * @param marks the last 2 bytes of the running checksum, sampled at regular intervals at most {@link #MARKS_MAX}
-     *     times
+     * @param marks samples of the running checksum, which locate the first differing result. Each sample is the last 2
+     *     bytes of the checksum. The samples are taken at regular intervals, and there are at most {@link #MARKS_MAX}
      * @param state the digest of the state after the interval, if the application provides one
      */
     record CopyDigest(long upTo, long program, long commands, long answers, Bytes marks, OptionalLong state)
             implements ControlMessage {
-        /** The maximum number of marks, chosen so that they fit in the smallest permitted frame. */
+        /** The maximum number of checksum samples. This many samples fit in the smallest permitted frame. */
         public static final int MARKS_MAX = 1_024;
     }
 
@@ -130,9 +144,10 @@ public sealed interface ControlMessage {
     record PinRequest() implements ControlMessage {}
 
     /**
-     * The positive response to {@link PinRequest}. It is sent only after the storage id is durable on the sender's
-     * disk.
-     * @param storageId the receiver's storage
+     * The positive response to {@link PinRequest}. A node sends it only after durably recording the requester's storage
+     * id.
+     *
+     * @param storageId the requester's storage id
      */
     record PinReply(long storageId) implements ControlMessage {}
 

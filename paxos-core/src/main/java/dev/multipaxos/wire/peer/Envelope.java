@@ -1,13 +1,15 @@
 package dev.multipaxos.wire.peer;
 
 /**
- * The routing and identity fields of every frame between nodes. The driver fills them in when it sends the frame.
+ * The routing and identity fields of every frame between nodes. The runtime's driver fills in these fields when it
+ * sends the frame.
+ *
  * @param cluster the cluster
  * @param group the group
  * @param from the sender
  * @param to the intended receiver
- * @param storageId the sender's storage
- * @param bootCount the sender's boot count
- * @param position the sender's durable journal position
+ * @param storageId the id of the sender's data directory
+ * @param bootCount how many times the sender's data directory has been opened
+ * @param position the position up to which the sender's journal is durable
  */
 public record Envelope(long cluster, int group, int from, int to, long storageId, long bootCount, long position) {}

@@ -21,20 +21,21 @@ public sealed interface Hello {
      * @param group the group id
      * @param from the sender
      * @param to the intended receiver; 0 if the sender accepted the connection and does not know its peer yet
-     * @param storageId the sender's storage id
-     * @param bootCount how many times that storage has been opened
-     * @param position the sender's durable journal position
+     * @param storageId the id of the sender's data directory
+     * @param bootCount how many times that data directory has been opened
+     * @param position the position up to which the sender's journal is durable
      * @param foundingRecord the encoded founding record, byte for byte the same on all members
-     * @param lifeId a number that differs in every run, and distinguishes runs of copied storages with the same boot
-     *     count; 0 from an earlier version
+     * @param lifeId a number that differs each time the node is started. It distinguishes nodes that run on copies of
+     *     one data directory and have the same boot count. It is 0 if the sender runs an earlier version
      * @param levels the feature levels that the sender supports
-     * @param address the sender's address, {@code host:port}; empty from an earlier version
-     * @param priority as {@link Contact#priority}
-     * @param kind as {@link Contact#kind}
+     * @param address the sender's address, {@code host:port}; empty if the sender runs an earlier version
+     * @param priority the sender's {@link Contact#priority}
+     * @param kind the sender's {@link Contact#kind}
      * @param firstChange the first membership change that the sender knows of; 0 if none
-     * @param zone as {@link Contact#zone}
+     * @param zone the sender's {@link Contact#zone}
      * @param instanceId the sender's {@link InstanceId}
-     * @param restartPoint the sender's restart point; null from an earlier version
+     * @param restartPoint the sender's {@link RestartPoint}, which peers use to detect a stale copy of a data
+     *     directory; null if the sender runs an earlier version
      */
     record Member(
             int version,
@@ -157,25 +158,25 @@ public sealed interface Hello {
         }
     }
 
-    /** The reason why a storage is rejected permanently. */
+    /** The reason why a node's data directory is rejected permanently. */
     enum Cause {
-        /** The sender first knew the node with a different storage. */
+        /** The rejected node had a different data directory when the sender first had contact with it. */
         ANOTHER_STORAGE,
-        /** The storage is a stale copy: the sender has seen a later state of it. */
+        /** The data directory is a stale copy: the sender has seen a later state of that directory. */
         OLD_COPY,
         /** The node was removed from the membership. */
         REMOVED
     }
 
     /**
-     * A permanent rejection. The receiver stops, so the record identifies the storage exactly: a node must not stop
-     * because of a rejection meant for another.
+     * A permanent rejection. The rejected node stops when it receives the rejection. A node must not stop because of a
+     * rejection that was meant for another node, so this record identifies the data directory exactly.
      *
      * @param cause the reason
      * @param cluster the cluster of both nodes
      * @param node the rejected node
-     * @param storageId its storage id
-     * @param bootCount the boot count of the rejected run
+     * @param storageId the rejected node's storage id
+     * @param bootCount the boot count that the rejected node had when it was rejected
      */
     record Exclusion(Cause cause, long cluster, int node, long storageId, long bootCount) {}
 }

@@ -99,8 +99,8 @@ public final class HelloCodec {
     }
 
     /**
-     * Decodes a handshake. A handshake from a newer version is valid, because the receiver compares the versions
-     * itself.
+     * Decodes a handshake. This method accepts a handshake from a newer version, because comparing the versions is left
+     * to the caller.
      *
      * @param bytes a complete, untrusted frame
      * @throws WireException if the frame is invalid

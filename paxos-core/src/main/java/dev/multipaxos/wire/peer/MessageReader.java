@@ -19,13 +19,14 @@ import java.util.List;
 
 /**
  * Decodes a {@link Message} from the head of a peer frame, and rejects values that no correct member sends. The
- * messages of normal operation are decoded by hand for speed. So are messages with lists, so that each element is
- * validated before the next is allocated. All others use the generated classes.
+ * messages of normal operation are decoded by hand for speed. Messages with lists are also decoded by hand, so that
+ * each element is validated before the next is allocated. All other messages are decoded with the generated classes.
  */
 final class MessageReader {
     /**
-     * The maximum number of slot ranges in a message. A set of ranges is built one range at a time, which takes
-     * quadratic time. A member that votes in every other slot of a default-sized ring reaches this number.
+     * The maximum number of slot ranges in a message. The number is limited because a set of ranges is built one range
+     * at a time, which takes quadratic time. A member reaches the limit if its ring (the buffer of slots in memory) has
+     * the default size and the member votes in every second slot.
      */
     static final int RANGES_MAX = 1024;
 

@@ -10,7 +10,7 @@ import dev.multipaxos.wire.proto.PeerProto.PeerHead;
 
 /**
  * Encodes a {@link Message} in the head of a peer frame. The four messages of normal operation are encoded by hand,
- * without builders or copies. All others use the generated classes.
+ * without builders or copies. All other messages are encoded with the generated classes.
  */
 final class MessageWriter {
 

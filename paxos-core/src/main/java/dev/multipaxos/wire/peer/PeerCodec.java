@@ -16,9 +16,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Encodes and decodes frames between members. A frame is a head (a varint length and a {@code PeerHead} of the schema)
- * followed by a body (the raw bytes of the values). The body is shared with the journal and with the frames to other
- * members; only the head is encoded per receiver. Stateless and thread-safe.
+ * Encodes and decodes frames between members. A frame is a head followed by a body. The head is a varint length and a
+ * {@code PeerHead} message, which the schema defines. The body is the raw bytes of the values. The body is shared with
+ * the journal and with the frames to other members; only the head is encoded per receiver. Stateless and thread-safe.
  */
 public final class PeerCodec {
     private static final int CLUSTER = PeerHead.CLUSTER_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64;
@@ -29,8 +29,10 @@ public final class PeerCodec {
     private static final int BOOT_COUNT = PeerHead.BOOT_COUNT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
     private static final int POSITION = PeerHead.POSITION_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
 
-    /** Kinds from this number on are {@link ControlMessage} messages; lower kinds are protocol messages. */
-    private static final int FIRST_EDGE = PeerHead.FORWARD_FIELD_NUMBER;
+    /**
+     * Kind numbers from this number upwards denote a {@link ControlMessage}. Lower numbers denote protocol messages.
+     */
+    private static final int FIRST_CONTROL_KIND = PeerHead.FORWARD_FIELD_NUMBER;
 
     private PeerCodec() {}
 
@@ -44,7 +46,7 @@ public final class PeerCodec {
     /**
      * Returns the body of a protocol message's frame.
      *
-     * @return for an {@link Message.Accept}, its commands without copying; for a {@link Message.Promise} or {@link
+     * @return for a {@link Message.Accept}, its commands, which are not copied; for a {@link Message.Promise} or {@link
      *     Message.CatchUpReply}, the concatenated commands of all values; otherwise empty
      */
     public static Bytes body(Message message) {
@@ -59,7 +61,7 @@ public final class PeerCodec {
         return Bytes.EMPTY;
     }
 
-    /** Encodes the length-prefixed head of an edge message's frame. */
+    /** Encodes the length-prefixed head of a control message's frame. */
     public static Bytes head(Envelope envelope, ControlMessage controlMessage) {
         HeaderWriter out = begin(envelope);
         ControlMessageFields.of(controlMessage).writeTo(out);
@@ -67,9 +69,9 @@ public final class PeerCodec {
     }
 
     /**
-     * Returns the body of an edge message's frame.
+     * Returns the body of a control message's frame.
      *
-     * @return the commands of an {@link ControlMessage.Forward} or the data of an {@link ControlMessage.SnapshotChunk},
+     * @return the commands of a {@link ControlMessage.Forward} or the data of a {@link ControlMessage.SnapshotChunk},
      *     without copying; otherwise empty
      */
     public static Bytes body(ControlMessage controlMessage) {
@@ -80,9 +82,9 @@ public final class PeerCodec {
     }
 
     /**
-     * Decodes a frame. The commands of an {@link ControlMessage.Forward} or a value, and the data of an {@link
-     * ControlMessage.SnapshotChunk}, are slices of the frame, not copies. Commands are not checked against the layout
-     * of {@link Commands}.
+     * Decodes a frame. The commands in a value or in a {@link ControlMessage.Forward} are slices of the frame, not
+     * copies. The data of a {@link ControlMessage.SnapshotChunk} is also a slice. Commands are not checked against the
+     * layout of {@link Commands}.
      *
      * @param frame an untrusted head and body
      * @param receiver called once, after the entire frame has been validated
@@ -118,7 +120,7 @@ public final class PeerCodec {
                             if (message != null || controlMessage != null) {
                                 throw HeaderFields.bad("a frame with two messages");
                             }
-                            if (kind < FIRST_EDGE) {
+                            if (kind < FIRST_CONTROL_KIND) {
                                 message = MessageReader.read(kind, in, body);
                             } else {
                                 controlMessage = ControlMessageFields.read(kind, in, body);
@@ -141,7 +143,7 @@ public final class PeerCodec {
         if (message != null) {
             receiver.onMessage(envelope, message);
         } else if (controlMessage != null) {
-            receiver.onEdge(envelope, controlMessage);
+            receiver.onControlMessage(envelope, controlMessage);
         } else {
             throw HeaderFields.bad("a frame without a message");
         }
@@ -179,7 +181,7 @@ public final class PeerCodec {
         return HeaderFields.concatenated(values.stream().map(Values::body).toList());
     }
 
-    /** Starts a {@code PeerHead}. It is encoded by hand because every frame has one. */
+    /** Starts a {@code PeerHead}. It is encoded by hand because it occurs in every frame. */
     private static HeaderWriter begin(Envelope envelope) {
         HeaderWriter out = new HeaderWriter();
         out.fixed64(PeerHead.CLUSTER_FIELD_NUMBER, envelope.cluster());

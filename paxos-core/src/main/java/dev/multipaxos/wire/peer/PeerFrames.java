@@ -9,5 +9,5 @@ public interface PeerFrames {
     void onMessage(Envelope envelope, Message message);
 
     /** Handles a message outside the consensus protocol, such as a forwarded command or read. */
-    void onEdge(Envelope envelope, ControlMessage controlMessage);
+    void onControlMessage(Envelope envelope, ControlMessage controlMessage);
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param node the member that the data was copied from
  * @param slot the last slot of the snapshot, or the first slot of the log
  * @param logTimeMillis the log time after the last slot of the snapshot; 0 for a log file
- * @param writtenMillis the time at which the backup began, on the clock of the machine that took it
+ * @param writtenMillis the time at which the backup began, according to the clock of the machine that took the backup
  * @param members the members' addresses at that time
  * @param isStale whether the snapshot was taken without the confirmation of a quorum
  * @param instanceId the cluster's {@link InstanceId}
@@ -51,7 +51,8 @@ public record BackupHeader(
      *
      * @param keyId the id of the operator's key
      * @param salt random bytes from which the file's own key is derived
-     * @param keyCheck a value derived from the key and the salt, so that a wrong key is not reported as corruption
+     * @param keyCheck a value derived from the key and the salt. It lets a reader recognize a wrong key, which would
+     *     otherwise be reported as corruption
      */
     public record Encryption(String keyId, Bytes salt, long keyCheck) {}
 
@@ -74,13 +75,13 @@ public record BackupHeader(
         this(isLog, founding, node, slot, logTimeMillis, writtenMillis, members, false, InstanceId.UNKNOWN, null);
     }
 
-    /** {@return this header for an encrypted file} */
+    /** {@return a copy of this header with the given encryption parameters} */
     public BackupHeader withEncryption(Encryption parameters) {
         return new BackupHeader(
                 isLog, founding, node, slot, logTimeMillis, writtenMillis, members, isStale, instanceId, parameters);
     }
 
-    /** {@return the header of a log file, or of a progress record, that belongs to this backup} */
+    /** {@return a header for one of this backup's log files, or for the file that records the backup's progress} */
     public BackupHeader forLog(long firstSlot, long millis, long clusterInstance) {
         return new BackupHeader(true, founding, node, firstSlot, 0, millis, members, false, clusterInstance, null);
     }

@@ -4,8 +4,9 @@ import dev.multipaxos.wire.Contact;
 import java.util.List;
 
 /**
- * A runtime journal record of the members to contact if the snapshot that holds the membership is lost. It is written
- * once the members differ from the initial members.
+ * A journal record that lists the members, so that the node can still contact them if it loses the snapshot that holds
+ * the membership. The runtime writes this record once the members differ from the initial members.
+ *
  * @param contacts the members and their addresses
  */
 public record Contacts(List<Contact> contacts) implements RuntimeRecord {

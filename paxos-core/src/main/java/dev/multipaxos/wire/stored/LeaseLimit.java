@@ -1,8 +1,9 @@
 package dev.multipaxos.wire.stored;
 
 /**
- * A runtime record that bounds the leases this node may grant from now on; no lease granted earlier outlasts the bound.
- * After a restart, the node makes no promise for this long. The latest record applies.
+ * A journal record with the maximum duration of the leases that this node may grant from now on. Any lease that was
+ * granted earlier also expires within this duration. After a restart, the node waits for this duration before it makes
+ * a promise. If there are several such records, the latest applies.
  *
  * @param nanos the maximum lease duration in nanoseconds; 0 if the node grants no leases
  */

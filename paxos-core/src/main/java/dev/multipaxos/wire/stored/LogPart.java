@@ -10,8 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes the chosen values of consecutive slots, as a member sends them to an operator and as a backup stores them.
- * Each slot is a {@link Record.Chosen} journal record, prefixed with its length (4 bytes, big-endian).
+ * Encodes the chosen values of consecutive slots. Members send values to an operator in this format, and backups store
+ * them in this format. Each slot is a {@link Record.Chosen} journal record, prefixed with its length (4 bytes,
+ * big-endian).
  */
 public final class LogPart {
 

@@ -3,20 +3,24 @@ package dev.multipaxos.wire.stored;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A runtime record that pins a peer to the storage it had at first contact; this member accepts the peer only with that
- * storage. A member that returns with an empty disk has lost its votes and must not be mistaken for the member that
- * cast them.
+ * A journal record of the storage id that a peer had at first contact. This member accepts the peer only with that
+ * storage id, which identifies the peer's data directory. The reason is that a peer that returns with an empty disk has
+ * lost its votes, and must not be mistaken for the member that cast those votes.
  *
- * <p>The record is periodically rewritten with the latest observed state of that storage, so that a stale copy can be
- * detected. Among several records, the highest numbers apply.
+ * <p>The record is periodically rewritten with the peer's latest observed boot count (its number of starts) and journal
+ * position, so that a stale copy of the peer's data directory can be detected. If there are several records for a peer,
+ * the highest boot count and the highest position apply.
  *
  * @param node the peer
- * @param storageId its storage id, not 0
- * @param bootCount its highest observed boot count; 0 if an earlier version wrote the record
- * @param position its highest observed durable journal position; 0 if an earlier version wrote the record
- * @param cluster the cluster in which the peer was contacted; 0 if written by an earlier version, which knew only one
+ * @param storageId the peer's storage id, not 0
+ * @param bootCount the peer's highest observed boot count; 0 if an earlier version wrote the record
+ * @param position the highest observed position up to which the peer's journal was durable; 0 if an earlier version
+ *     wrote the record
+ * @param cluster the cluster in which the peer was contacted; 0 if the record was written by an earlier version, which
+ *     knew only one cluster
  * @param restartToken the token of the peer's {@link RestartPoint} at that boot count; 0 if it is not known
- * @param ownRestartPoint the restart point of this storage itself; null in a record that was written on contact
+ * @param ownRestartPoint the restart point of this member's own data directory; null in a record that was written on
+ *     contact with the peer
  */
 public record PeerStorageRecord(
         int node,
@@ -33,27 +37,27 @@ public record PeerStorageRecord(
         this(node, storageId, bootCount, position, cluster, 0, null);
     }
 
-    /** {@return the same record, carrying the given restart point of this storage, or none} */
+    /** {@return a copy of this record with the given value, which may be null, as this member's own restart point} */
     public PeerStorageRecord carrying(@Nullable RestartPoint own) {
         return new PeerStorageRecord(node, storageId, bootCount, position, cluster, restartToken, own);
     }
 
-    /** Creates a record without a cluster id, for a storage that was bootstrapped for only one cluster. */
+    /** Creates a record without a cluster id, for a data directory that was bootstrapped for only one cluster. */
     public PeerStorageRecord(int node, long storageId, long bootCount, long position) {
         this(node, storageId, bootCount, position, 0);
     }
 
-    /** Returns the same record for the given cluster. */
+    /** Returns a copy of this record with the given cluster id. */
     public PeerStorageRecord in(long id) {
         return new PeerStorageRecord(node, storageId, bootCount, position, id, restartToken, ownRestartPoint);
     }
 
     /**
-     * Merges this record with another for the same storage. An earlier version that ran in between may have recorded
-     * higher numbers before this record was rewritten.
+     * Merges this record with another record for the same storage id. The other record may have higher numbers, because
+     * an earlier library version may have run and recorded them before this record was rewritten.
      *
-     * @param other the other record; ignored if null or for a different storage
-     * @return a record with the higher numbers of the two
+     * @param other the other record; it is ignored if it is null or has a different storage id
+     * @return a record with the higher of the two boot counts and the higher of the two positions
      */
     public PeerStorageRecord atLeast(@Nullable PeerStorageRecord other) {
         return other == null || other.storageId() != storageId

@@ -11,13 +11,13 @@ public final class ProtocolBuffers {
     /**
      * Checks that the codecs work with the library on the class path.
      *
-     * @throws IOException if they do not; the message names the required version
+     * @throws IOException if the codecs do not work; the message states the required version
      */
     public static void check() throws IOException {
         try {
             RecordCodec.decodeRuntimes(RecordCodec.CONFIRMED, RecordCodec.encode(new BootstrapConfirmedRecord(1)));
         } catch (LinkageError e) {
-            Throwable why = e.getCause() == null ? e : e.getCause(); // The cause names the version that was found.
+            Throwable why = e.getCause() == null ? e : e.getCause(); // The cause states the version that was found.
             throw new IOException(
                     "the library needs Protocol Buffers " + RuntimeVersion.OSS_MAJOR + "." + RuntimeVersion.OSS_MINOR
                             + " or a later " + RuntimeVersion.OSS_MAJOR

@@ -24,15 +24,15 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes journal records. A record has a kind number, a head (a varint length and a message of the schema)
- * and a body (the commands of the value). The storage keeps the kind and the slot range alongside them. Stateless and
- * thread-safe.
+ * Encodes and decodes journal records. A record has a kind number, a head and a body. The head is a varint length and a
+ * Protocol Buffers message. The body contains the commands of the record's value. The storage layer keeps the kind
+ * number and the slot range next to the head and the body. Stateless and thread-safe.
  */
 public final class RecordCodec {
     /** The kind number of the runtime record {@link dev.multipaxos.wire.stored.PeerStorageRecord}. */
     public static final int PINNED = RecordKind.RECORD_KIND_PINNED_VALUE;
 
-    // A field has the same number in the heads of all kinds, so one writer and one reader handle them all.
+    // Each field has the same number in every kind of head, so one writer and one reader handle all kinds.
     private static final int SLOT = AcceptedHead.SLOT_FIELD_NUMBER;
     private static final int BALLOT = AcceptedHead.BALLOT_FIELD_NUMBER;
     private static final int VALUE = AcceptedHead.VALUE_FIELD_NUMBER;
@@ -56,7 +56,8 @@ public final class RecordCodec {
     public static final int STATE = RecordKind.RECORD_KIND_STATE_VALUE;
 
     /**
-     * The kind number of a {@link Requirement} that records why a group must not run here again. Only hosts write it.
+     * The kind number of a {@link Requirement} that records why a group must not run on this host again. Only hosts
+     * write such records.
      */
     public static final int REFUSAL = RecordKind.RECORD_KIND_REFUSAL_VALUE;
 
@@ -110,7 +111,7 @@ public final class RecordCodec {
         throw new IllegalStateException("no encoding for " + record.getClass());
     }
 
-    /** Encoded by hand, because this runs for every slot on every member. */
+    /** Encodes the head by hand, because this method runs for every slot on every member. */
     private static Bytes head(long slot, Ballot ballot, @Nullable Value value) {
         HeaderWriter out = new HeaderWriter();
         out.int64(SLOT, slot);
@@ -121,7 +122,10 @@ public final class RecordCodec {
         return out.finish();
     }
 
-    /** Returns the body of a record: the commands of its value, without copying, or empty if it has none. */
+    /**
+     * Returns the body of a record, which is the commands of the record's value. They are not copied. The body is empty
+     * if there are no commands.
+     */
     public static Bytes body(Record record) {
         if (record instanceof Record.Accepted accepted) {
             return Values.body(accepted.value());

@@ -6,13 +6,16 @@ import dev.multipaxos.wire.proto.CommonProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a storage at its first start after its last contact with a peer. Every start raises the boot count and
- * the journal position, so a stale copy that is started often enough overtakes the original in both. A start without
- * peer contact does not change the restart point, so peers use the restart point to detect a stale copy.
+ * The state that a data directory had when its node first started after the last contact with a peer. Peers use the
+ * restart point to detect a stale copy of the directory. The boot count (the number of starts) and the journal position
+ * are not sufficient for this, because every start raises both numbers. A stale copy that is started often enough
+ * therefore has higher numbers than the original. The restart point, in contrast, is not changed by further starts
+ * without peer contact.
  *
  * @param bootCount the boot count of that start
  * @param position the durable journal position at that start
- * @param token a random number, not 0, that differs between the restart points of a storage and of its copies
+ * @param token a nonzero random number, which distinguishes a data directory's restart point from the restart points of
+ *     copies of that directory
  */
 public record RestartPoint(long bootCount, long position, long token) {
 

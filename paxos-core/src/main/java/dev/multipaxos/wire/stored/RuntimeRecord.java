@@ -1,4 +1,7 @@
 package dev.multipaxos.wire.stored;
 
-/** A journal record that the runtime, not the acceptor, writes. It is unknown to the protocol and covers no slot. */
+/**
+ * A journal record that is written by the runtime rather than by the Paxos acceptor. The consensus protocol does not
+ * know these records, and they cover no slot.
+ */
 public sealed interface RuntimeRecord permits PeerStorageRecord, BootstrapConfirmedRecord, LeaseLimit, Contacts {}

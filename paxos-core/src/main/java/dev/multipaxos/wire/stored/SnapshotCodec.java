@@ -25,15 +25,15 @@ import java.util.Arrays;
  */
 public final class SnapshotCodec {
     /**
-     * The highest supported format. It is written after a membership change, so that no older version ignores the
-     * change.
+     * The highest supported format. Snapshots use this format after a membership change, so that an older version
+     * rejects them instead of ignoring the change.
      */
     public static final int FORMAT = 3;
 
     /** The format written after the feature levels have been raised. */
     private static final int FORMAT_WITH_LEVELS = 2;
 
-    /** The format without levels. */
+    /** The format without feature levels. */
     private static final int FORMAT_WITHOUT_LEVELS = 1;
 
     /** The maximum size of a header, configuration or session. A cached response may have any size. */

@@ -8,8 +8,9 @@ import dev.multipaxos.wire.InstanceId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a snapshot that precede the state machine's bytes: a header, then the number of configurations and
- * sessions that the header specifies. Each session is followed by its cached responses.
+ * The parts of a snapshot that precede the state machine's bytes. The header comes first, followed by the
+ * configurations and then the sessions. The header specifies how many configurations and sessions there are. Each
+ * session is followed by its cached responses.
  */
 public sealed interface SnapshotPart {
 
@@ -23,7 +24,7 @@ public sealed interface SnapshotPart {
      * @param sessions the number of sessions that follow the configurations
      * @param levels the feature levels that all members support
      * @param register the membership state at that slot; null if the members are still the initial ones
-     * @param instanceId the {@link InstanceId} of the cluster that wrote it
+     * @param instanceId the {@link InstanceId} of the cluster that wrote the snapshot
      */
     record Header(
             long slot,
@@ -57,7 +58,8 @@ public sealed interface SnapshotPart {
     /**
      * The members that decide the slots after the snapshot.
      *
-     * @param firstSlot the first slot to which it applies; it applies until the first slot of the next configuration
+     * @param firstSlot the first slot to which this configuration applies; the configuration applies until the next
+     *     configuration begins
      * @param founding the record that defines the configuration
      */
     record Configuration(long firstSlot, BootstrapConfig founding) implements SnapshotPart {}
@@ -66,7 +68,7 @@ public sealed interface SnapshotPart {
      * One session. Sessions are ordered by last use, oldest first.
      *
      * @param id the session id
-     * @param lastUseMillis when it was last used, in log time
+     * @param lastUseMillis when the session was last used, in log time
      * @param floor the lowest sequence number that may still be pending
      * @param answers the number of cached responses that follow
      */

@@ -11,14 +11,14 @@ import dev.multipaxos.wire.proto.CommonProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records, in the store of a durable state machine, the data directory and the cluster that the store belongs to. The
- * binding shares an entry with the {@link FeatureLevels}, because earlier versions skip extra fields there but would
- * reject a separate entry.
+ * Identifies the data directory and the cluster that a store (the database of a durable state machine) belongs to. This
+ * binding is saved in the store, in the same entry as the {@link FeatureLevels}. It has no entry of its own, because
+ * earlier versions would reject a separate entry, whereas they skip extra fields in the existing entry.
  *
- * @param storageId the storage whose journal was applied to the store
+ * @param storageId the id of the data directory whose journal was applied to the store
  * @param cluster the id of the cluster or hosted group
  * @param instanceId the cluster's {@link InstanceId}
- * @param slot the slot with which the entry was written
+ * @param slot the slot at which the entry was written to the store
  */
 public record StoreBinding(long storageId, long cluster, long instanceId, long slot) {
 

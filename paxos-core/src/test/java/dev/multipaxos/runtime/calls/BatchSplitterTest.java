@@ -18,12 +18,12 @@ class BatchSplitterTest {
     }
 
     private static Bytes onlyPiece(Bytes frame) throws WireException {
-        BatchSplitter batchSplitter = BatchSplitter.of(
+        BatchSplitter pieces = BatchSplitter.of(
                 new CommandReader(frame),
                 1_000,
                 command -> command.payload().length() > 500 ? "it is too large" : null);
-        assertThat(batchSplitter.batchSplitter()).hasSize(1);
-        return batchSplitter.batchSplitter().get(0).commands();
+        assertThat(pieces.pieces()).hasSize(1);
+        return pieces.pieces().get(0).commands();
     }
 
     @Test
@@ -50,31 +50,27 @@ class BatchSplitterTest {
                 command(3, 100),
                 command(4, 600),
                 new Command(Command.Kind.APPLY, 6, 1, 1, Bytes.wrap(new byte[100])));
-        BatchSplitter batchSplitter = BatchSplitter.of(
+        BatchSplitter pieces = BatchSplitter.of(
                 new CommandReader(Commands.encode(sent)),
                 2 * one,
                 command -> command.payload().length() > 500 ? "it is too large" : null);
 
-        assertThat(batchSplitter.batchSplitter())
-                .extracting(BatchSplitter.Piece::count)
-                .containsExactly(2, 1, 1);
-        assertThat(batchSplitter.batchSplitter())
+        assertThat(pieces.pieces()).extracting(BatchSplitter.Piece::count).containsExactly(2, 1, 1);
+        assertThat(pieces.pieces())
                 .extracting(BatchSplitter.Piece::commands)
                 .containsExactly(
                         Commands.encode(sent.subList(0, 2)),
                         Commands.encode(sent.subList(2, 3)),
                         Commands.encode(sent.subList(4, 5)));
-        assertThat(batchSplitter.count()).isEqualTo(4);
-        assertThat(batchSplitter.refused()).containsExactly(new BatchSplitter.Refused(5, 4, "it is too large"));
-        assertThat(batchSplitter.sessions()).containsExactly(5L, 6L);
+        assertThat(pieces.count()).isEqualTo(4);
+        assertThat(pieces.refused()).containsExactly(new BatchSplitter.Refused(5, 4, "it is too large"));
+        assertThat(pieces.sessions()).containsExactly(5L, 6L);
     }
 
     @Test
     void later_pieces_hold_as_many_commands_as_the_first() throws WireException {
         Bytes frame = Commands.encode(Collections.nCopies(6, command(1, 100)));
-        BatchSplitter batchSplitter = BatchSplitter.of(new CommandReader(frame), frame.length() / 3, command -> null);
-        assertThat(batchSplitter.batchSplitter())
-                .extracting(BatchSplitter.Piece::count)
-                .containsExactly(2, 2, 2);
+        BatchSplitter pieces = BatchSplitter.of(new CommandReader(frame), frame.length() / 3, command -> null);
+        assertThat(pieces.pieces()).extracting(BatchSplitter.Piece::count).containsExactly(2, 2, 2);
     }
 }

@@ -61,7 +61,7 @@ class BatcherTest {
         return new ProposeCall<>(requestBudget, Bytes.wrap(new byte[10]), Codec.bytes(), Long.MAX_VALUE);
     }
 
-    /** Runs one turn of the event loop. The fsync that it requests stays pending. */
+    /** Runs one iteration of the event loop. The fsync that the iteration requests stays pending. */
     private void turn() {
         batcher.propose(driver, 0);
         driver.endTurn();

@@ -86,13 +86,13 @@ class ClientOutcomesTest {
     void results_drained_by_a_long_turn_do_not_count_against_new_results() {
         clients.watch(5, CONNECTION);
         clients.watch(6, 10);
-        answer(1, 370); // This exceeds the whole share of the mailbox for results.
+        answer(1, 370); // This result exceeds all the mailbox space for results.
         mailbox.drain();
         answerAnother(6, 100);
         assertThat(mailbox.drain()).hasSize(1).first().isInstanceOf(ClientReply.class);
     }
 
-    /** Each result takes 21 bytes in the frame. The rest of the allowance covers the overhead per frame. */
+    /** Each result takes 21 bytes in the frame. The rest of the permitted allocation covers the overhead per frame. */
     @Test
     void sending_a_result_allocates_no_object_per_result() {
         Mailbox<CallEvents> large = new Mailbox<>(1 << 24);

@@ -59,8 +59,8 @@ class PendingProposalsTest {
     }
 
     /**
-     * Regression test for seed 1000533: retries of the commands in a slow leader's queue slowed it further, until no
-     * new command got through.
+     * Regression test for seed 1000533: commands that were waiting in a slow leader's queue were retried. The retries
+     * slowed the leader further, until no new command got through.
      */
     @Test
     void retries_to_a_slow_leader_back_off() {
@@ -74,8 +74,8 @@ class PendingProposalsTest {
     }
 
     /**
-     * Regression test for seed 500388: every retry of an OPEN opens a session, which evicts another one if the session
-     * table is full.
+     * Regression test for seed 500388: every retry of an OPEN opens a session. If the session table is full, each new
+     * session evicts another session.
      */
     @Test
     void requests_to_open_a_session_on_a_slow_leader_back_off() {

@@ -62,7 +62,7 @@ class ProposalEndsTest {
         return call;
     }
 
-    /** {@return the commands that a turn of the event loop sends at the given time} */
+    /** {@return the commands that an iteration of the event loop sends at the given time} */
     private List<Command> turn(long at) {
         nanos = at;
         sent.clear();

@@ -13,7 +13,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests that retry delays, the window and the budgets for local commands stay correct over hundreds of failures. */
+/**
+ * Tests local commands over hundreds of failures. Their retry delays, the session window and the request budgets must
+ * stay correct.
+ */
 class ProposalRetryTest implements PendingProposals.Target {
 
     private static final int FAILURES = 300;
@@ -47,7 +50,7 @@ class ProposalRetryTest implements PendingProposals.Target {
         return new ProposeCall<>(requestBudget, payload, Codec.bytes(), now + 1_000_000 * RETRY_NANOS);
     }
 
-    /** {@return the commands that a turn of the event loop sends after the given delay} */
+    /** {@return the commands that an iteration of the event loop sends after the given delay} */
     private List<Command> turnAfter(long nanos) {
         now += nanos;
         forward++;

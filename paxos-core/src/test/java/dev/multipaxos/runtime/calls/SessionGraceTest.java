@@ -160,7 +160,10 @@ class SessionGraceTest {
         }
     }
 
-    /** Advances the time with one turn per second, while the disk and the apply thread make no progress. */
+    /**
+     * Advances the time and runs one event loop iteration per second, while the disk and the apply thread make no
+     * progress.
+     */
     private void pass(long duration) {
         for (long left = duration; left > 0; left -= 1_000) {
             millis += 1_000;
@@ -360,7 +363,10 @@ class SessionGraceTest {
         assertThat(sessions.count()).isZero();
     }
 
-    /** Earlier versions ignore the marker: they touch the session of every command. */
+    /**
+     * The keep-alives that follow an outage carry a marker. Earlier versions ignore the marker, and treat every command
+     * as a use of its session.
+     */
     @Test
     void a_member_that_ignores_the_marker_reaches_the_same_session_table() throws IOException {
         for (int outage = 0; outage < 5; outage++) {

@@ -21,12 +21,16 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests the text form of a status, which an operator's tool must be able to read from a member of any version. */
+/**
+ * Tests the text form of a status. An operator's tool must be able to read this text regardless of the member's
+ * version.
+ */
 class StatusTextTest {
 
     /**
-     * The setters that the test does not call by reflection. They take restricted values, or their values are not
-     * transmitted: a failed node, for example, does not respond to requests.
+     * The setters that the test does not call by reflection. Either they accept only certain values, or their values
+     * are not transmitted. For example, a failure is not transmitted, because a failed node does not respond to
+     * requests.
      */
     private static final Set<String> SKIPPED_SETTERS = Set.of("failure", "members", "quorums", "build");
 

@@ -100,7 +100,7 @@ class ApplierProgressTest {
         apply.work(Integer.MAX_VALUE);
     }
 
-    /** {@return the slot at which a read runs if it waits for the given slot} */
+    /** {@return the slot at which a read actually runs when the read waits for the given slot} */
     private CompletableFuture<Long> read(long slot) {
         RequestBudget requestBudget = new RequestBudget(1, 0);
         assertThat(requestBudget.enter(1, 0)).isTrue();

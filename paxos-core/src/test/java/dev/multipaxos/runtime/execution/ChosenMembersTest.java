@@ -65,7 +65,7 @@ class ChosenMembersTest {
 
     private final Store store = new Store();
 
-    /** Opens the store as a node that was bootstrapped as the only member. */
+    /** Opens the store for a node that was the only initial member. */
     private Execution<Bytes, Bytes> open(ChosenMembers members) throws IOException {
         Execution<Bytes, Bytes> execution = new Execution<>(
                 store,
@@ -79,8 +79,8 @@ class ChosenMembersTest {
     }
 
     /**
-     * Slots that the store has executed are not replayed. Unless the membership is stored, a restarted node would use
-     * the initial members.
+     * Slots that the store already reflects are not replayed at a restart. If the store did not contain the membership,
+     * a restarted node would therefore use the initial members.
      */
     @Test
     void a_durable_state_machine_keeps_the_membership_across_a_restart() throws IOException {

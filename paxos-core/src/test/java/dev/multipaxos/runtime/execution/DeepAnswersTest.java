@@ -16,8 +16,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests results whose codec recurses once per nesting level. The depth that it can reach depends on the thread's stack
- * and on JIT compilation.
+ * Tests results whose codec recurses once per nesting level. The depth that the codec can reach depends on the thread's
+ * stack and on JIT compilation.
  */
 class DeepAnswersTest {
     private static final int LEVELS = 20_000;
@@ -44,7 +44,7 @@ class DeepAnswersTest {
         return levels == 0 ? 0 : 1 + bytes(levels - 1);
     }
 
-    /** {@return the number of commands of a fixed log that are applied on a thread with the given stack size} */
+    /** Executes a fixed log on a thread with the given stack size, and returns the number of applied commands. */
     private static int applied(long stackBytes) throws InterruptedException {
         Deep machine = new Deep();
         Codec<Integer> answers = Codec.of(levels -> new byte[bytes(levels)], bytes -> bytes.length);

@@ -18,7 +18,7 @@ class DigestAccumulatorTest {
     private static final long MILLIS = 10_000;
     private static final long SESSION = 0xab;
 
-    /** A state machine that only computes a digest, which takes {@code digestNanos}. */
+    /** A state machine that only computes a digest. The computation takes {@code digestNanos}. */
     private final class Digested implements StateMachine<Long, Long> {
         @Override
         public Long apply(Context at, Long command) {

@@ -85,7 +85,10 @@ class ExecutionTest {
         return (Allocation.bytes() - before) / (100.0 * BATCH);
     }
 
-    /** The object that passes the payload to the codec takes 24 bytes. The rest covers the overhead per batch. */
+    /**
+     * The object that passes the payload to the codec takes 24 bytes. The rest of the permitted allocation covers the
+     * overhead per batch.
+     */
     @Test
     void executing_a_command_allocates_only_its_payload_object() {
         assertThat(allocated(1)).isLessThan(32);

@@ -26,7 +26,7 @@ class LogEventsTest {
 
     private static final SessionRules RULES = new SessionRules(1_000, 16, 2, 4_000);
 
-    /** Records its callbacks. Each command sets the deadline of its only timer. */
+    /** Records its callbacks. The state machine has one timer, and each command sets that timer's deadline. */
     private static final class Notes implements StateMachine<Long, Bytes> {
         private final List<String> seen = new ArrayList<>();
         private @Nullable Instant next;

@@ -29,7 +29,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests the state of an execution after a restore, and whether the snapshot is then promoted or discarded. */
+/**
+ * Tests the state of an execution after a restore, and whether the snapshot is then promoted (marked as verified) or
+ * discarded.
+ */
 class RestoredStateTest {
     private static final long SLOT = 10;
     private static final int STATE_BYTES = 100;
@@ -144,7 +147,7 @@ class RestoredStateTest {
         by.execute(2, new Value.Reconfigure(7, 0, TWO), ResultSink.NONE);
     }
 
-    /** {@return a snapshot of a member that has executed {@code executeLog} at the given application version} */
+    /** {@return a snapshot taken after {@code executeLog} by a member that runs the given application version} */
     private SnapshotStore.Id snapshot(int version) throws IOException {
         Execution<Bytes, Bytes> member = execution(new Store(), new FeatureLevels(FeatureLevels.KNOWN, version, 0, 0));
         executeLog(member);

@@ -211,7 +211,7 @@ class JournalJobTest {
             heldUp.countDown();
             awaitExpiration();
         };
-        Thread thread = stepping(job, 2); // Its second step fsyncs the records that no caller awaits.
+        Thread thread = stepping(job, 2); // The thread's second step fsyncs the records that no caller awaits.
         thread.start();
         heldUp.await();
 

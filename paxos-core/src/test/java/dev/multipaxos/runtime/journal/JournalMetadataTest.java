@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 class JournalMetadataTest {
 
     /**
-     * A newer version recorded the cluster's instance id, and an older version then recorded further progress. A trim
-     * must rewrite both facts.
+     * A newer version wrote a peer record with the cluster id. An older version then wrote a record with the peer's
+     * further progress. The record that is rewritten at a trim must contain both the id and the progress.
      */
     @Test
     void a_trim_merges_the_peer_records_written_by_newer_and_older_versions() {
@@ -26,7 +26,10 @@ class JournalMetadataTest {
         assertThat(next.pinned()).containsExactly(new PeerStorageRecord(2, 0xb2, 5, 500, 7));
     }
 
-    /** Otherwise a node that has also lost its snapshot would contact the initial members, which may all have left. */
+    /**
+     * If a trim dropped the addresses, a node that has also lost its snapshot would contact the initial members, which
+     * may all have left.
+     */
     @Test
     void member_addresses_are_rewritten_at_a_trim() {
         Contact moved = new Contact(4, "d:4", 2);

@@ -44,7 +44,7 @@ class JournalWriterTest {
         writer.note(new PeerStorageRecord(2, 22, 1, 100), PROMISED);
         writer.note(PEER, PROMISED);
         writer.note(new LeaseLimit(400), PROMISED);
-        writer.note(LEASES, PROMISED); // The last limit wins.
+        writer.note(LEASES, PROMISED); // The latest lease limit applies.
         writer.noteNow(CONFIRMED, PROMISED);
         write();
         assertThat(journal.durable).isEqualTo(9);
@@ -85,7 +85,8 @@ class JournalWriterTest {
         StorageRefused refused = new StorageRefused(StorageRefused.Reason.OLD_COPY, "an old copy");
         writer.require(new FeatureLevels(1, 2, 0, 0));
         writer.refuse(refused);
-        writer.require(new FeatureLevels(1, 3, 0, 0)); // This runs before the loop learns that the refusal is stored.
+        // This runs before the event loop learns that the refusal is stored.
+        writer.require(new FeatureLevels(1, 3, 0, 0));
         write();
         assertThat(Requirement.decode(journal.required))
                 .isEqualTo(new Requirement(new FeatureLevels(1, 3, 0, 0), "an old copy", false));

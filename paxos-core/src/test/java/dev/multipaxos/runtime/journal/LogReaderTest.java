@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests reading the journal for lagging members. A value that was not chosen must never be served. */
+/** Tests how the journal is read to serve lagging members. A value that was not chosen must never be served. */
 class LogReaderTest {
     private static final Ballot BALLOT = new Ballot(1, 1);
 
@@ -81,8 +81,8 @@ class LogReaderTest {
     }
 
     /**
-     * Returns the number of responses with values to a request that starts at the given slot. If there is none, the
-     * member is offered a snapshot.
+     * Requests the log from the given slot on, and returns the number of responses that contain values. If there is no
+     * such response, the member is offered a snapshot.
      */
     private int served(LogReader reader, long fromSlot) throws IOException {
         reader.read(2, fromSlot, 9, 1_000);

@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A fake storage that records its calls. Its durable position is the number of durable records. */
+/**
+ * A fake {@code DurableStorage} that records the calls that it receives. Its durable position is the number of durable
+ * records.
+ */
 final class WrittenJournal {
 
     final List<Object> records = new ArrayList<>();

@@ -13,7 +13,10 @@ class BatchQueueTest {
     private final BatchQueue<String> batchQueue = new BatchQueue<>();
     private final List<String> taken = new ArrayList<>();
 
-    /** {@return the result of a take by another thread, which is now blocked without a timeout} */
+    /**
+     * Calls {@code take} on another thread, and returns the future result once that thread is blocked without a
+     * timeout.
+     */
     private CompletableFuture<Boolean> waiting() {
         CompletableFuture<Boolean> more = new CompletableFuture<>();
         Thread other = new Thread(() -> more.complete(batchQueue.take(taken, 0)));

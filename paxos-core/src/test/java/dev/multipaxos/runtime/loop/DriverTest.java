@@ -20,7 +20,7 @@ class DriverTest {
 
     private static final Ballot BALLOT = new Ballot(1, 1);
 
-    /** A follower whose fsyncs complete only when the test reports them. */
+    /** A follower whose fsyncs stay pending until the test reports them as complete. */
     private static final class Follower implements Driver.Journal, Driver.Network, Driver.Application {
         final Driver driver = new Driver(
                 new Replica(2, Configuration.majority(1, 2, 3), Parameters.DEFAULT, Durable.EMPTY), this, this, this);
@@ -110,7 +110,7 @@ class DriverTest {
 
     /**
      * Regression test for seed 3000446: when the records of two ballots became durable together, the request for the
-     * new ballot was sent before the request for the abandoned one.
+     * new ballot was sent before the request for the abandoned ballot.
      */
     @Test
     void messages_that_waited_for_an_fsync_are_sent_before_later_messages() {

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.wire.stored.LeaseLimit;
 import org.junit.jupiter.api.Test;
 
-/** Tests how long a restarted node waits for earlier leases to expire, and when it records its lease limit. */
+/**
+ * Tests how long a restarted node waits for earlier leases to expire, and when it records the maximum duration of the
+ * leases that it may grant.
+ */
 class LeaseClockTest {
 
     private static final TimeSource STILL = new TimeSource() {

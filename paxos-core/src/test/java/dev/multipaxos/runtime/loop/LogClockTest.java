@@ -37,7 +37,7 @@ class LogClockTest {
         monotonic += millis;
     }
 
-    /** Runs one turn of a leader that proposes only the batches that the clock requests. */
+    /** Runs one iteration of the leader's event loop. The leader proposes only the batches that the clock requests. */
     private void turn() {
         clock.readClocks();
         clock.lead(chosen);
@@ -53,7 +53,7 @@ class LogClockTest {
         }
     }
 
-    /** Advances the time and runs a turn every 10 ms. */
+    /** Advances the time and runs an iteration of the event loop every 10 ms. */
     private void run(long millis) {
         for (long left = millis; left > 0; left -= 10) {
             pass(10);
@@ -174,7 +174,7 @@ class LogClockTest {
         }
         assertThat(seconds).isLessThan(600);
         assertThat(sessions.ids()).containsExactlyInAnyOrderElementsOf(open);
-        run(20_000); // Their clients would send a command within this time.
+        run(20_000); // The sessions' clients would send a command within this time.
         logTime();
         assertThat(sessions.count()).as("no session has expired").isEqualTo(open.size());
         long slots = chosen;
@@ -300,7 +300,8 @@ class LogClockTest {
     }
 
     /**
-     * Follows another leader for the given seconds, and learns one slot per second whose timestamp has the given age.
+     * Follows another leader for the given number of seconds, and learns one slot per second. Each slot's timestamp has
+     * the given age.
      */
     private void follow(int seconds, long ageMillis) {
         for (int i = 0; i < seconds; i++) {

@@ -12,7 +12,10 @@ class SessionRefreshTest {
 
     private final SessionRefresh sessionRefresh = new SessionRefresh(() -> 500, () -> {});
 
-    /** A batch that counts as complete may carry any timestamp, so a session that is missing from it would expire. */
+    /**
+     * A refresh batch keeps sessions alive. If it counts as complete, it may carry any timestamp, so a session that is
+     * missing from the batch would expire.
+     */
     @Test
     void a_refresh_batch_is_complete_only_if_every_session_fits_into_it() throws WireException {
         sessionRefresh.begin(500);

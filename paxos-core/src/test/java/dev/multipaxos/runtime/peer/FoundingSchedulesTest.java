@@ -17,14 +17,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests random bootstrap schedules, in which member lists are changed and changed back and node 1 has a second storage.
- * The two storages of node 1 must never both vote in one cluster (decision 32).
+ * Tests random bootstrap schedules. Member lists are changed and later changed back, and node 1 has two data
+ * directories. Node 1 must never vote from both directories in the same cluster (see decision 32 in {@code
+ * docs/decisions}).
  */
 class FoundingSchedulesTest {
     private static final int SCHEDULES = 3_000;
     private static final int STEPS = 120;
 
-    /** The durable state of a storage, and the node that runs on it. */
+    /** The durable state of a data directory, and the node that runs on that directory. */
     private static final class Disk {
         private final int node;
         private final long storageId;
@@ -50,7 +51,10 @@ class FoundingSchedulesTest {
             wait = new BootstrapBarrier(identity, founder -> {}, journalMetadata.isConfirmed(), 1, 0);
         }
 
-        /** Performs a handshake with another node, which durably records this storage before it acknowledges it. */
+        /**
+         * Performs a handshake with another node. The other node durably records this disk's storage id, and then
+         * acknowledges the id.
+         */
         void handshakeWith(Disk other) {
             var verdict = other.handshake.judge(0, "there", HelloCodec.encode(identity.hello(other.node, 0, 0, 0)));
             if (verdict.refusal() != null) {
@@ -76,7 +80,7 @@ class FoundingSchedulesTest {
         return new BootstrapConfig(1, 1_024, 1 << 20, 4 << 20, "majority", majority, majority, members);
     }
 
-    /** {@return whether both storages of node 1 may vote in one cluster} */
+    /** {@return whether node 1 can vote from both of its data directories in the same cluster} */
     private static boolean goesWrong(long seed, boolean forgets) {
         SplittableRandom random = new SplittableRandom(seed);
         int founders = 2 + random.nextInt(4);

@@ -82,7 +82,10 @@ class HandshakeTest {
         assertThat(judge(0, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
     }
 
-    /** Judges the handshake of a given incarnation of node 2's storage. */
+    /**
+     * Checks a handshake from a given incarnation of node 2. An incarnation is one run of the node, and the boot count
+     * numbers the runs.
+     */
     private Verdict judgeIncarnation(long bootCount, long position) {
         return judgeIncarnation(bootCount, bootCount, position);
     }
@@ -104,7 +107,7 @@ class HandshakeTest {
         assertRefused(judgeIncarnation(2, 4_999), "old copy of storage b2", "position 5000", "now ends at 4999");
         assertThat(judgeIncarnation(2, 5_000)).isEqualTo(Verdict.peer(2));
         assertRefused(judgeIncarnation(1, 9_000), "its boot count 2, but its boot count is now 1");
-        // Every handshake of this incarnation must reach that position.
+        // Every handshake of this incarnation must report at least position 5,000.
         assertRefused(judgeIncarnation(2, 4_000), "position 5000");
     }
 
@@ -316,7 +319,7 @@ class HandshakeTest {
                         .node())
                 .isEqualTo(2);
 
-        // The log raises the level anyway, as if the peer was downgraded just then.
+        // The log raises the feature level anyway, as if the peer had been downgraded at that moment.
         handshake.require(new FeatureLevels(1, 1, 0, 0));
 
         assertThat(handshake.isLagging(2)).isTrue();
@@ -362,7 +365,10 @@ class HandshakeTest {
                 .isNotNull();
     }
 
-    /** An outdated start command has bootstrapped a second cluster, which has also changed its membership. */
+    /**
+     * A second cluster was bootstrapped with an outdated start command. Both clusters have since changed their
+     * membership.
+     */
     @Test
     void a_peer_with_a_different_first_membership_change_belongs_to_another_cluster() {
         Register founders = Register.founded(Configuration.majority(1, 2, 3));

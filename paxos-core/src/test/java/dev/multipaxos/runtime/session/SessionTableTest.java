@@ -36,7 +36,10 @@ class SessionTableTest {
                 1, table.logTimeMillis(), 0, 1, table.sessions().size());
     }
 
-    /** Executes a random batch, which depends only on the random numbers, and returns all observable results. */
+    /**
+     * Executes a random batch and returns all observable results. The batch's content depends only on the random
+     * numbers.
+     */
     private static List<Object> batch(Sessions sessions, long slot, List<Long> ids, SplittableRandom random) {
         List<Object> seen = new ArrayList<>();
         sessions.beginBatch(slot, slot * 100 + random.nextInt(400));

@@ -40,8 +40,9 @@ class SessionsByUseTest {
     }
 
     /**
-     * Uses few ids, so that operations often hit the same one. Some ids are consecutive, like those opened in one slot,
-     * and others are far apart, like those opened in different slots.
+     * Uses few session ids, so that operations often hit the same id. Some ids are consecutive, like the ids of
+     * sessions that were opened in one slot. Other ids are far apart, like the ids of sessions that were opened in
+     * different slots.
      */
     @Test
     void random_operations_match_an_access_ordered_linked_hash_map() {

@@ -115,8 +115,8 @@ class OwnSnapshotsTest {
     }
 
     /**
-     * Asserts that the log is kept for a member that needs all of it until the journal has grown by more than {@code
-     * bytes}.
+     * Simulates a member that needs the entire log. Asserts that the log is kept until the journal has grown by more
+     * than {@code bytes}.
      */
     private void assertHeldFor(long bytes, Stateless state) throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), state);
@@ -201,7 +201,10 @@ class OwnSnapshotsTest {
         assertThat(node.trimmedUpTo()).isEqualTo(7);
     }
 
-    /** {@return the number of sweeps until a repair succeeds after the given number of failures} */
+    /**
+     * Lets a repair fail the given number of times, and returns the number of periodic checks (sweeps) until the repair
+     * succeeds.
+     */
     private int sweepsAfter(int failures, SnapshottingNode node) throws Exception {
         store.full = true;
         for (int i = 0; i < failures; i++) {

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Tests the retry delays and resource use of snapshot reads, fetches and repairs over hundreds of failures. */
+/**
+ * Lets snapshot reads, fetches and repairs fail hundreds of times, and checks the retry delays and the use of
+ * resources.
+ */
 class SnapshotBackoffTest {
 
     private static final Logger LOG = (Logger) LoggerFactory.getLogger(Snapshots.class.getPackageName());
@@ -28,7 +31,7 @@ class SnapshotBackoffTest {
     private final SnapshotReceiver receiver =
             new SnapshotReceiver(3, 1, store, PART, () -> executed, host, now - SECOND);
 
-    /** Each failure would log a stack trace. */
+    /** Silences the log, because each failure would otherwise log a stack trace. */
     @BeforeAll
     static void silenceLog() {
         LOG.setLevel(Level.ERROR);

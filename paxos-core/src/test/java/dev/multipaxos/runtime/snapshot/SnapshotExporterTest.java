@@ -8,7 +8,7 @@ import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
 import org.junit.jupiter.api.Test;
 
-/** Tests the export of snapshots to operators, with a manual clock. */
+/** Tests the export of snapshots to operators. The test controls the clock. */
 class SnapshotExporterTest {
     private static final long SECOND = 1_000_000_000;
 
@@ -23,7 +23,7 @@ class SnapshotExporterTest {
 
     @Test
     void an_export_throttled_by_peer_transfers_stays_open_while_it_is_polled() {
-        throttle.take(60_000); // A transfer to a peer uses up the rate for a minute.
+        throttle.take(60_000); // A transfer to a peer uses a full minute of the permitted bandwidth.
         for (int second = 1; second < 60; second += 20) {
             assertThat(copies.answer(part(100), second * SECOND).status()).isEqualTo(Status.OVERLOADED);
             copies.step(second * SECOND);

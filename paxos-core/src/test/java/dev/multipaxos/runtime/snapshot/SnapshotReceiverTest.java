@@ -42,7 +42,7 @@ class SnapshotReceiverTest {
         return new ControlMessage.SnapshotRequest(name, offset, bytes);
     }
 
-    /** {@return the member from which a snapshot is being fetched; 0 if none is} */
+    /** {@return the member from which a snapshot is being fetched; 0 if no fetch is in progress} */
     private int provider() {
         return receiver.view().stream().mapToInt(SnapshotTransfer::from).sum();
     }

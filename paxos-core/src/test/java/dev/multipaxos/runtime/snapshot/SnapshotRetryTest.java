@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Tests the retries of reading a snapshot that was unreadable. */
+/** Tests how a failed read of a snapshot is retried. */
 class SnapshotRetryTest {
 
     /** Records the snapshots to install. */
@@ -59,7 +59,7 @@ class SnapshotRetryTest {
         assertThat(retry.dueNanos()).isEqualTo(Long.MAX_VALUE);
     }
 
-    /** Adds a snapshot that failed to be read. If {@code still} is true, further reads fail too. */
+    /** Adds a snapshot whose read has failed. If {@code still} is true, further reads fail too. */
     private void unread(long slot, boolean still) {
         store.put(slot, new byte[100]);
         store.unread.add(slot);

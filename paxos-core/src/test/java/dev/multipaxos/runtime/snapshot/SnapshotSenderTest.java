@@ -6,7 +6,7 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.peer.ControlMessage;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a member with a snapshot responds to a member that needs one. */
+/** Tests how a member that has a snapshot responds to a member that needs a snapshot. */
 class SnapshotSenderTest {
     private static final long NOW = 100_000_000_000L;
     private static final int PART = 1_000;

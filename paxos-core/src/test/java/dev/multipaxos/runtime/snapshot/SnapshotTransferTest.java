@@ -16,7 +16,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests transfers between two members that have a snapshot and one that needs it, with a fake clock and network. */
+/**
+ * Tests snapshot transfers with a fake clock and a fake network. Two members (the providers) have a snapshot, and a
+ * third member needs it.
+ */
 class SnapshotTransferTest {
     private static final long SECOND = 1_000_000_000;
     private static final int RECEIVER = 3;
@@ -200,7 +203,7 @@ class SnapshotTransferTest {
     void an_interrupted_transfer_resumes_at_its_offset() {
         SnapshotStore.Id id = stores[1].put(50, content(1, 12_345));
         int[] parts = {0};
-        // Every other part is lost.
+        // Every second part is lost.
         lost = sentMessage ->
                 sentMessage.controlMessage() instanceof ControlMessage.SnapshotChunk && ++parts[0] % 2 == 0;
         pass(2 * SECOND);
@@ -310,7 +313,7 @@ class SnapshotTransferTest {
         assertThat(installed()).containsExactly(next);
     }
 
-    /** A member that rebuilds slots lost from its disk also reads later slots of the log at the same time. */
+    /** While a member fetches slots that its disk has lost, it also reads later slots of the log. */
     @Test
     void a_deleted_snapshot_is_not_offered_again_to_its_earlier_receiver() {
         SnapshotStore.Id old = stores[1].put(50, content(1, 20_000));

@@ -19,7 +19,10 @@ class SnapshotVerificationTest {
 
     private final SnapshotsInMemory store = new SnapshotsInMemory();
 
-    /** Takes a snapshot and asserts that it is promoted as soon as the journal has grown by more than {@code bytes}. */
+    /**
+     * Takes a snapshot and asserts that it is promoted (marked as verified) as soon as the journal has grown by more
+     * than {@code bytes}.
+     */
     private void assertUnverifiedFor(SnapshottingNode node, long bytes) throws StorageException {
         node.snapshotAt(20);
         node.grow(bytes);
@@ -117,8 +120,8 @@ class SnapshotVerificationTest {
     }
 
     /**
-     * Creates a node whose startup left one byte of the unverified snapshot of slot 5 unread. The snapshot of slot 3 is
-     * verified.
+     * Creates a node that, at startup, read all but one byte of the unverified snapshot of slot 5. The snapshot of slot
+     * 3 is verified.
      */
     private SnapshottingNode startedInPart(long installedUpTo) throws StorageException {
         store.put(3, new byte[10]);
@@ -141,8 +144,8 @@ class SnapshotVerificationTest {
     }
 
     /**
-     * Ends the verification with the log trimmed up to slot 3, whose snapshot has {@code bytes} of its ten bytes left.
-     * Returns the slot of the snapshot that is then in use.
+     * Ends the verification after the log has been trimmed up to slot 3. The snapshot of slot 3 originally had ten
+     * bytes, and now has the length {@code bytes}. Returns the slot of the snapshot that is then in use.
      */
     private long snapshotInUseAfterTrim(int bytes) {
         store.contents.put(store.put(3, new byte[10]), new byte[bytes]);

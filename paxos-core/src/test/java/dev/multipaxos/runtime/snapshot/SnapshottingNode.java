@@ -48,12 +48,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** The components of a node that take snapshots and trim the journal, all run on the test's thread. */
+/** The node components that take snapshots and trim the journal. They all run on the test's thread. */
 final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
 
     /**
-     * A snapshot is due after 1,000 bytes of journal. It stays unverified for 1,500 bytes, or for 5,500 if no snapshot
-     * has been restored yet.
+     * A snapshot is due after 1,000 bytes of journal. The snapshot stays unverified while the journal grows by another
+     * 1,500 bytes, or by 5,500 bytes if no snapshot has been restored yet.
      */
     static final Retention RETENTION = Retention.defaults()
             .withSnapshotEveryBytes(1_000)
@@ -84,7 +84,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     final List<Trim> trims = new ArrayList<>();
     final List<Long> taken = new ArrayList<>(); // The slots reported by snapshotTaken.
     final List<Long> installed = new ArrayList<>(); // The slots reported by snapshotInstalled.
-    final List<Long> covered = new ArrayList<>(); // The slots reported to the core as covered by a snapshot.
+    final List<Long> covered = new ArrayList<>(); // The snapshot slots that were reported to the protocol.
     final SnapshotJob job;
     long needed = Long.MAX_VALUE; // The lowest slot that a snapshot receiver will need after its snapshot.
 

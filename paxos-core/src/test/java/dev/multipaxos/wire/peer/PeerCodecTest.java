@@ -77,7 +77,7 @@ class PeerCodecTest {
                 new Message.Accept(ballot, max, value, max),
                 new Message.Promise(ballot, max, max, max, List.of(entry), max, max),
                 new Message.CatchUpReply(max, List.of(value), max))) {
-            // The limit in docs/internals/wire.md.
+            // docs/internals/wire.md specifies this limit.
             assertThat(PeerCodec.head(envelope, message).length()).isLessThan(256);
         }
     }
@@ -286,7 +286,7 @@ class PeerCodecTest {
             }
 
             @Override
-            public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+            public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
                 throw new AssertionError("unexpected control message");
             }
         };

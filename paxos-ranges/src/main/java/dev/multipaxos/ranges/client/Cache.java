@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client-side cache of values. The cache asks a range for its changes when that range's values are used and half of
- * the maximum age has passed, so an unused cache sends no requests. Thread-safe.
+ * A client-side cache of values. The cache asks a range for its changes only when a cached value of that range is used
+ * and half of the maximum age has passed. An unused cache therefore sends no requests. Thread-safe.
  */
 public final class Cache {
 
@@ -29,7 +29,8 @@ public final class Cache {
         final SharedCall<Void> asking = new SharedCall<>();
 
         /**
-         * The values reflect every change acknowledged before this time, and every change at or below {@code since}.
+         * The values reflect every change acknowledged before this time, and every change whose timestamp is at or
+         * below {@code since}.
          */
         long confirmedNanos;
 
@@ -49,7 +50,7 @@ public final class Cache {
     private final long ageNanos;
     private final long bytesMax;
 
-    // Guarded by this. The least recently used entry is first.
+    // Guarded by this object's lock. The least recently used entry is first.
     private final Map<Routes.Place, Section> sections = new HashMap<>();
     private final Map<ByteString, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;
@@ -60,7 +61,10 @@ public final class Cache {
         this.bytesMax = bytesMax;
     }
 
-    /** {@return the key's page, reflecting every write acknowledged more than the maximum age before this call} */
+    /**
+     * {@return the result of reading the key} The result reflects every write whose acknowledgement is older than the
+     * maximum age at the time of this call.
+     */
     public CompletableFuture<Page> get(ByteString key) {
         return get(key, client.caller.groups.nanoTime(), client.caller.retryBackoff());
     }
@@ -85,7 +89,10 @@ public final class Cache {
         });
     }
 
-    /** Requests a range's changes. The age is measured from when the request was sent. */
+    /**
+     * Requests a range's changes. The age of the cached values is then measured from the time when this request was
+     * sent.
+     */
     private CompletableFuture<Void> askForChanges(Routes.Place place, Section section, RetryBackoff retryBackoff) {
         long askedNanos = client.caller.groups.nanoTime();
         Relied.Builder cached =

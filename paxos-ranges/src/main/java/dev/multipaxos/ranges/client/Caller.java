@@ -20,7 +20,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sends requests to ranges and the directory, and propagates the clock between ranges. Thread-safe. */
+/**
+ * Sends requests to the ranges and to the directory, the group that maps keys to ranges. Each command carries the
+ * highest clock value seen so far, so clock values propagate between ranges. Thread-safe.
+ */
 public final class Caller {
 
     private static final Answer NO_GROUP = Messages.answer(Status.MOVED).build();
@@ -83,7 +86,10 @@ public final class Caller {
         return call(group, query.build(), request -> groups.read(group, reach, request));
     }
 
-    /** Requests a range's summary and its midpoint by a measure. The result for a removed range has no summary. */
+    /**
+     * Requests a range's summary, and the range's midpoint according to the given measure. The result for a removed
+     * range has no summary.
+     */
     public CompletableFuture<Answer> describe(int range, Groups.Reach reach, Measure measure) {
         return read(range, reach, Request.newBuilder().setDescribe(measure));
     }
@@ -103,7 +109,9 @@ public final class Caller {
                 });
     }
 
-    /** Retries a request that was rejected by a full queue, which is safe because it was not sent. */
+    /**
+     * Retries a request that was rejected because a queue was full. The retry is safe because the request was not sent.
+     */
     private static CompletableFuture<Answer> callRetryingOverload(
             Request request, Function<Request, CompletableFuture<Answer>> call, RetryBackoff retryBackoff) {
         return call.apply(request)
@@ -113,7 +121,10 @@ public final class Caller {
                         : failedFuture(failure));
     }
 
-    /** Retries while the directory is missing, because hosts need a moment to create it on their first start. */
+    /**
+     * Retries while the directory group does not exist, because the hosts need a moment to create that group on their
+     * first start.
+     */
     private CompletableFuture<Answer> callDirectory(
             Request request, Function<Request, CompletableFuture<Answer>> call, RetryBackoff retryBackoff) {
         return callRetryingOverload(request, call, retryBackoff)
@@ -140,7 +151,7 @@ public final class Caller {
         return answer;
     }
 
-    /** {@return the exception for an operation whose timestamp a range keeps rejecting as too far ahead} */
+    /** {@return the exception to throw when a range keeps rejecting an operation's timestamp as too far ahead} */
     static RangesException.WrongClock ahead(int range, Answer answer, RetryBackoff retryBackoff) {
         return new RangesException.WrongClock(
                 retryBackoff.giveUp("the log of range " + range + " is at " + Time.show(answer.getTimestamp())

@@ -23,12 +23,15 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction across all its attempts, with the reads and buffered writes of the current attempt. No keys are held
- * before {@link #commit}. Used by one step at a time.
+ * Represents a transaction across all its attempts, and stores the reads and buffered writes of the current attempt. No
+ * keys are locked before {@link #commit}. Only one asynchronous step at a time may use an instance.
  */
 public final class ClientTransaction implements Source {
 
-    /** The maximum transaction size, chosen so that a range's part fits into a command of 1 MiB. */
+    /**
+     * The maximum transaction size, chosen so that the part of a transaction that goes to one range fits into a command
+     * of 1 MiB.
+     */
     public static final int BYTES_MAX = 1_000_000;
 
     public static final int SCANNED_MAX = 10_000;
@@ -37,8 +40,8 @@ public final class ClientTransaction implements Source {
     private static final int OVERHEAD_BYTES = 24;
 
     /**
-     * The maximum number of times that a read waits for a held write. A read that ignores such a write usually fails
-     * certification.
+     * The maximum number of times that a read waits for a key that another transaction has locked for writing. If the
+     * read ignores that write, the conflict check at commit time usually fails.
      */
     private static final int WAITS_MAX = 4;
 
@@ -105,7 +108,10 @@ public final class ClientTransaction implements Source {
         });
     }
 
-    /** Reads are certified later, so the first attempt skips the leader's quorum round. */
+    /**
+     * Reads are checked for conflicts at commit time, so the first attempt reads from the leader without waiting for a
+     * quorum to confirm the read.
+     */
     private CompletableFuture<Page> fetch(Span keys, int limit) {
         Groups.Reach reach = retryBackoff.pauses() == 0 ? Groups.Reach.LEADER : Groups.Reach.LINEARIZABLE;
         RetryBackoff waits = client.caller.retryBackoff();
@@ -156,7 +162,7 @@ public final class ClientTransaction implements Source {
     /**
      * Commits the attempt.
      *
-     * @return true if it committed; false if it did not and the next attempt should start now
+     * @return true if it committed; false if it did not commit, in which case the next attempt should start now
      */
     public CompletableFuture<Boolean> commit() {
         return new Commit(client)

@@ -27,12 +27,16 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One commit attempt. It uses one log entry for a single range, two-phase commit for several ranges, and only queries
- * for a read-only transaction.
+ * One commit attempt. A transaction within one range needs one log entry. A transaction across several ranges uses
+ * two-phase commit. A read-only transaction needs only queries. Labels such as R10 refer to the rules in {@code
+ * docs/internals/ranges.md}.
  */
 final class Commit {
 
-    /** The response of one range. It is the overall result if OK, and otherwise the first rejection. */
+    /**
+     * The response of one range. The response that is returned for the whole attempt is either OK or the first
+     * rejection.
+     */
     record Outcome(int range, Answer answer) {}
 
     private static final Outcome UNCHANGED = new Outcome(0, Answer.getDefaultInstance());
@@ -55,8 +59,8 @@ final class Commit {
         if (writes.isEmpty()) {
             return check();
         }
-        // The range of the lowest written key is the coordinator. If competing transactions chose different
-        // coordinators, each would hold keys that the other needs.
+        // The range of the lowest written key is the coordinator. The rule is fixed because, if competing transactions
+        // chose different coordinators, each would hold keys that the other needs.
         int coordinator = parts.keySet().iterator().next();
         Part own = requireNonNull(parts.remove(coordinator)).build();
         return caller.stamp()
@@ -100,7 +104,10 @@ final class Commit {
         return parts.computeIfAbsent(place.range(), range -> Part.newBuilder());
     }
 
-    /** Checks a read-only transaction: if every read is still valid after the last one, all were valid then (R10). */
+    /**
+     * Checks a read-only transaction. The check runs after the last read. If every read is still valid at the check,
+     * all reads were valid at the time of the last read (R10).
+     */
     private CompletableFuture<Outcome> check() {
         List<CompletableFuture<Outcome>> checks = new ArrayList<>();
         parts.forEach((range, part) -> checks.add(caller.read(
@@ -146,9 +153,10 @@ final class Commit {
     }
 
     /**
-     * Proposes the decision. The command carries the highest clock seen, which covers all prepare timestamps (R3). If
-     * the response is lost, the client does not query the outcome, because a commit that was finished and forgotten is
-     * indistinguishable from an abort (R6).
+     * Proposes the decision. The command carries the highest clock value that the client has seen, which is at least as
+     * high as every prepare timestamp (R3). If the response is lost, the client does not query the outcome. The
+     * coordinator forgets a commit once it is finished, so a query could not distinguish that commit from an abort
+     * (R6).
      */
     private CompletableFuture<Outcome> decide(int coordinator, Decide decide, long time, List<Outcome> prepared) {
         return propose(coordinator, Request.newBuilder().setTime(time).setDecide(decide))
@@ -174,7 +182,8 @@ final class Commit {
     }
 
     /**
-     * Aborts and waits until the keys are released, because the next attempt would otherwise conflict with this one.
+     * Aborts this attempt and waits until its keys are unlocked. Otherwise the next attempt would conflict with this
+     * attempt.
      */
     private CompletableFuture<Void> abort(List<Outcome> prepared, long transaction) {
         List<Integer> holding = prepared.stream()
@@ -203,7 +212,10 @@ final class Commit {
                 .findFirst();
     }
 
-    /** {@return a definite failure for a command that commits nothing, so the caller knows that nothing was written} */
+    /**
+     * Converts the failure of a command that cannot commit a transaction. The returned exception never reports an
+     * unknown outcome, so the caller knows that nothing was written.
+     */
     static RuntimeException notCommitted(Throwable failure) {
         Throwable cause = Futures.cause(failure);
         return cause instanceof PaxosException known && known.mayHaveBeenApplied()

@@ -7,8 +7,9 @@ import dev.multipaxos.transport.netty.HostClient;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The environment of clients and maintenance: groups, time and randomness. Groups are identified by the numbers of
- * {@link GroupNames}. No method blocks, and futures fail like those of a {@link HostClient}.
+ * Provides clients and maintenance tasks with access to groups, time and random numbers. Groups are identified by the
+ * numbers that {@link GroupNames} defines. No method blocks, and the returned futures fail in the same ways as the
+ * futures of a {@link HostClient}.
  */
 public interface Groups {
 

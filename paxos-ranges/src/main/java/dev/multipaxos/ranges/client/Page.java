@@ -11,8 +11,8 @@ import java.util.Optional;
  * The result of one read from one range.
  *
  * @param keys the span that was read
- * @param versions the keys in the span that have values, in key order
- * @param timestamp the timestamp of the read; no new version can appear at or below it
+ * @param versions the current version of each key in the span that has a value, in key order
+ * @param timestamp the timestamp of the read; no later write to these keys can have this timestamp or a lower one
  * @param newest the highest timestamp of any write or deletion that the result reflects
  */
 public record Page(Span keys, List<Version> versions, long timestamp, long newest) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** Implements the administrative operations that list, split and merge ranges. Thread-safe. */
 public final class RangeAdmin {
 
-    /** A range and the summary that it reported, which is null if the range did not respond. */
+    /** A range and the summary that it reported. The summary is null if the range did not respond. */
     public record Described(Route route, @Nullable Summary summary) {}
 
     private static final long POLL_NANOS = 50_000_000;
@@ -59,7 +59,10 @@ public final class RangeAdmin {
                         new Described(route, failure == null && answer.hasSummary() ? answer.getSummary() : null));
     }
 
-    /** {@return a future that completes when a range starts at the key and that boundary is pinned} */
+    /**
+     * {@return a future that completes when a range starts at the key and that boundary is pinned} A pinned boundary
+     * remains until a merge is requested for it.
+     */
     public CompletableFuture<Void> split(ByteString key, Duration deadline) {
         return change(
                 Request.newBuilder().setSplit(border(key)), key, new RetryBackoff(caller.groups, deadline), false);
@@ -75,7 +78,10 @@ public final class RangeAdmin {
         return Border.newBuilder().setKey(key).build();
     }
 
-    /** Polls the directory, which records a transfer, reports one in progress, or reports that the change is done. */
+    /**
+     * Sends the command to the directory repeatedly. Each time, the directory records a new transfer of keys, reports
+     * that a transfer is in progress, or reports that the split or merge is done.
+     */
     private CompletableFuture<Void> change(
             Request.Builder command, ByteString key, RetryBackoff retryBackoff, boolean isRecorded) {
         return caller.propose(GroupNames.DIRECTORY, command)

@@ -20,7 +20,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** The asynchronous client of the ranges, which {@code Ranges} wraps in a blocking API. Thread-safe. */
+/**
+ * The asynchronous client of the ranges. {@code Ranges} wraps this client in a blocking API. Labels such as R7 refer to
+ * the rules in {@code docs/internals/ranges.md}. Thread-safe.
+ */
 public final class RangeClient {
 
     final Caller caller;
@@ -47,14 +50,15 @@ public final class RangeClient {
         return new SnapshotRead(this, 0);
     }
 
-    /** {@return a view that may be up to the given age and reads from the nearest members} */
+    /** {@return a view that reads from the nearest members} The view may be stale by up to the given age. */
     public SnapshotRead view(Duration maxAge) {
         return new SnapshotRead(this, Math.max(1, TimeUnit.MICROSECONDS.convert(maxAge)));
     }
 
     /**
-     * Reads one key linearizably. The read waits only for the first transaction that it finds holding the key, because
-     * no later holder can have been acknowledged before the read began (R7).
+     * Reads one key linearizably. If a transaction holds (has locked) the key, the read waits for that transaction. The
+     * read does not wait for any transaction that locks the key later, because such a transaction cannot have been
+     * acknowledged before the read began (R7).
      */
     public CompletableFuture<Page> get(ByteString key) {
         Set<Long> met = new HashSet<>();
@@ -68,7 +72,7 @@ public final class RangeClient {
     /**
      * Reads the newest versions that are final.
      *
-     * @param canIgnore returns true for a held write that the read need not wait for
+     * @param canIgnore returns true if the read need not wait for the transaction that has locked a key for writing
      */
     CompletableFuture<Page> newest(
             Span keys, int limit, Groups.Reach reach, Predicate<Holder> canIgnore, RetryBackoff retryBackoff) {
@@ -88,7 +92,10 @@ public final class RangeClient {
         });
     }
 
-    /** Refreshes the route of moved keys or resolves the holder of held keys, then backs off before the retry. */
+    /**
+     * Prepares a retry and then backs off. If the keys have moved, their route is refreshed. If a transaction has
+     * locked the keys, this method tries to resolve that transaction.
+     */
     CompletableFuture<Void> prepareRetry(int range, Span keys, Answer answer, RetryBackoff retryBackoff) {
         if (answer.hasHolder()) {
             return transactionResolver
@@ -106,7 +113,7 @@ public final class RangeClient {
                 + " majority of both ranges and of the directory: see Ranges.status()";
     }
 
-    /** Advances a range's clock with one log entry, shared by all views that wait for it (R8). */
+    /** Advances a range's clock with one log entry. All views that are waiting for that clock share the entry (R8). */
     CompletableFuture<Answer> advanceClock(int range) {
         SharedCall<Answer> hearing = clockAdvances.computeIfAbsent(range, key -> new SharedCall<>());
         return hearing.join(

@@ -9,7 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** The deadline of one operation and the backoff between its attempts. Only one step may use it at a time. */
+/**
+ * The deadline of one operation and the backoff between its attempts. Only one asynchronous step at a time may use an
+ * instance.
+ */
 public final class RetryBackoff {
 
     private static final long PAUSE_NANOS_MIN = 500_000;
@@ -46,8 +49,9 @@ public final class RetryBackoff {
     }
 
     /**
-     * Pauses after an attempt that lost a conflict. The pause scales with the attempt's duration, because competing
-     * transactions commit one by one only when the pauses allow a few attempts' time for each of them.
+     * Pauses after an attempt that lost a conflict. The pause is proportional to the attempt's duration. Competing
+     * transactions can commit one after another only if the pauses leave each transaction enough time for a few
+     * attempts.
      */
     CompletableFuture<Void> pauseAfterConflict(long attemptNanos) {
         long mostNanos = nextBoundNanos(Math.min(Math.max(attemptNanos, PAUSE_NANOS_MIN), PAUSE_NANOS_MAX));

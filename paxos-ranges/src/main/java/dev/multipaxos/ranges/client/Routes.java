@@ -14,7 +14,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A client's cache of the directory. A stale entry costs only a request, which the range rejects. Thread-safe. */
+/**
+ * A client's cache of the directory, which maps keys to ranges. A stale entry is harmless: the range rejects the
+ * request, so the only cost is that request. Thread-safe.
+ */
 final class Routes {
 
     /** A range and its keys at the time of the directory lookup. */
@@ -23,7 +26,7 @@ final class Routes {
     private final Caller caller;
     private final SharedCall<Void> lookup = new SharedCall<>();
 
-    // These are guarded by this.
+    // These fields are guarded by this object's lock.
     private final NavigableMap<ByteString, Place> byStart = new TreeMap<>(Span.ORDER);
     private boolean wasInvalidated;
 
@@ -31,7 +34,7 @@ final class Routes {
         this.caller = caller;
     }
 
-    /** {@return the range that has the key, or null if it is not cached} */
+    /** {@return the range that has the key, or null if no route for the key is cached} */
     synchronized @Nullable Place known(ByteString key) {
         Map.Entry<ByteString, Place> below = byStart.floorEntry(key);
         return below != null && below.getValue().keys().contains(key) ? below.getValue() : null;
@@ -44,13 +47,16 @@ final class Routes {
                 : lookup.join(() -> lookUp(key)).thenCompose(learned -> find(key));
     }
 
-    /** Invalidates the route to a range that has reported that it does not own the requested keys. */
+    /** Invalidates the route to a range. Called when the range has reported that it does not own the requested keys. */
     synchronized void forget(int range) {
         byStart.values().removeIf(place -> place.range() == range);
         wasInvalidated = true;
     }
 
-    /** The lookup is linearizable only after an invalidation, so a new client does not need a directory quorum. */
+    /**
+     * The lookup is linearizable only after a route has been invalidated. A new client can therefore look up keys
+     * without a quorum of the directory's members.
+     */
     private CompletableFuture<Void> lookUp(ByteString key) {
         return caller.read(
                         GroupNames.DIRECTORY,

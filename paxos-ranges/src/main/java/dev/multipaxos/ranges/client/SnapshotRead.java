@@ -11,16 +11,22 @@ import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.concurrent.CompletableFuture;
 
-/** A view that reads all ranges at one timestamp, chosen by its first read. Used by one step at a time. */
+/**
+ * A view that reads all ranges at one timestamp. The view's first read chooses the timestamp. Only one asynchronous
+ * step at a time may use an instance.
+ */
 public final class SnapshotRead implements Source {
 
-    /** An older view would leave too little of the one minute for which versions are retained. */
+    /**
+     * Old versions are retained for only one minute, so a view that started older than this limit would have too little
+     * time left to read.
+     */
     private static final long AGE_MICROS_MAX = 30_000_000;
 
     private final RangeClient client;
     private final long ageMicros; // 0 for a view that must be current
 
-    // Until the timestamp is fixed, "at" is the preferred timestamp and "floor" is the lowest acceptable one.
+    // Until the timestamp is fixed, "at" is the preferred timestamp and "floor" is the lowest acceptable timestamp.
     private boolean isFixed;
     private long at;
     private long floor;
@@ -88,7 +94,7 @@ public final class SnapshotRead implements Source {
         };
     }
 
-    /** Lowers an estimated timestamp to the range's own clock, but not below the floor. */
+    /** Lowers an estimated timestamp to the range's own clock, but not below the lowest acceptable timestamp. */
     private CompletableFuture<Void> onClockAdvanced(int range, Answer heard, RetryBackoff retryBackoff) {
         if (heard.getStatus() == Status.AHEAD) {
             return retryBackoff.isOver()
@@ -102,7 +108,10 @@ public final class SnapshotRead implements Source {
                 : retryBackoff.pause(() -> "the clock of range " + range + " has not reached " + Time.show(at));
     }
 
-    /** {@return a future that completes when the results may be returned, because every later view will see them} */
+    /**
+     * {@return a future that completes when the results may be returned to the application} They may be returned once
+     * every later view is certain to see them.
+     */
     public CompletableFuture<Void> end() {
         return ageMicros == 0 && newest > 0
                 ? client.caller.time.awaitPast(newest, client.caller.retryBackoff())

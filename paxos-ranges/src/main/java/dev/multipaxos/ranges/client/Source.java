@@ -3,7 +3,7 @@ package dev.multipaxos.ranges.client;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.concurrent.CompletableFuture;
 
-/** The read interface of transactions and views. Each instance is used by one step at a time. */
+/** The read interface of transactions and views. Only one asynchronous step at a time may use an instance. */
 public interface Source {
 
     /**

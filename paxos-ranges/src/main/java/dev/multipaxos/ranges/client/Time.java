@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's source of time. It never uses the local wall clock: it has a bounded clock, or reads the clock of the
- * directory's host. Times are microseconds since 1970. Thread-safe.
+ * A client's source of time. It never uses the local wall clock directly. It either uses a clock with a guaranteed
+ * error bound (a bounded clock), or reads the clock of a host that runs the directory group. Times are microseconds
+ * since 1970. Thread-safe.
  */
 final class Time {
 
@@ -27,7 +28,10 @@ final class Time {
     private static final long TRIP_NANOS_MAX = 1_000_000_000;
     private static final int ATTEMPTS_MAX = 8;
 
-    /** True time was within the interval at some moment between the two monotonic times. */
+    /**
+     * A clock reading. The interval contained the true time at some moment between {@code askedNanos} and {@code
+     * answeredNanos}, which are monotonic clock values.
+     */
     private record Reading(Interval interval, long askedNanos, long answeredNanos) {}
 
     private final Groups groups;
@@ -43,7 +47,10 @@ final class Time {
         this.remoteClock = remoteClock;
     }
 
-    /** {@return the current time; with an unbounded clock only {@code latest} is meaningful, and it is an estimate} */
+    /**
+     * {@return the current time; if the clock is not bounded, only {@code latest} is meaningful, and that value is an
+     * estimate}
+     */
     CompletableFuture<Interval> now() {
         Reading reading = last;
         if (reading == null || isOld(reading)) {
@@ -69,7 +76,10 @@ final class Time {
                 : remoteRead.join(() -> readRemoteClock(ATTEMPTS_MAX));
     }
 
-    /** Retries after a slow response, whose upper bound may be far ahead and would delay all later writers. */
+    /**
+     * Reads the host's clock, and retries if the response was slow. The upper bound that results from a slow response
+     * may be far ahead of the true time, and would delay all later writers.
+     */
     private CompletableFuture<Reading> readRemoteClock(int triesLeft) {
         return take(remoteClock).thenCompose(reading -> {
             long usualNanos = Math.min(2 * tripNanos + BOUNDED_NANOS, TRIP_NANOS_MAX);
@@ -96,7 +106,10 @@ final class Time {
         return reading;
     }
 
-    /** Extrapolates a reading, allowing the monotonic clock the same drift as leases do. */
+    /**
+     * Extrapolates a reading to the present. The calculation allows for the same drift of the monotonic clock that
+     * leases allow for.
+     */
     private Interval now(Reading reading) {
         long nanos = groups.nanoTime();
         Interval then = reading.interval();
@@ -108,9 +121,9 @@ final class Time {
     }
 
     /**
-     * Performs the commit wait. With a bounded clock, the future completes once the timestamp is certainly in the past,
-     * so that any later operation gets a higher one. If the clock fails meanwhile, the wait extrapolates from the last
-     * reading.
+     * Performs the commit wait: with a bounded clock, the future completes only once the timestamp is certainly in the
+     * past. Any later operation then gets a higher timestamp. If the clock fails meanwhile, the wait extrapolates from
+     * the last reading.
      */
     CompletableFuture<Void> awaitPast(long timestamp, RetryBackoff retryBackoff) {
         Reading reading = last;

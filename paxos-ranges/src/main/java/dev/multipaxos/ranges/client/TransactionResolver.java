@@ -8,12 +8,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Resolves multi-range transactions, whichever client started them. Thread-safe. */
+/**
+ * Resolves transactions that span several ranges, regardless of which client started them. Each such transaction has a
+ * coordinator, which is the range that records the decision to commit. Thread-safe.
+ */
 public final class TransactionResolver {
 
     /**
-     * The number of backoff pauses before a blocked client queries the coordinator. The blocking transaction's own
-     * client usually finishes it sooner.
+     * The number of backoff pauses before a blocked client queries the coordinator. Usually, the client that started
+     * the blocking transaction finishes that transaction before then.
      */
     private static final int PAUSES_BEFORE_ASKING = 2;
 
@@ -26,7 +29,7 @@ public final class TransactionResolver {
         this.caller = caller;
     }
 
-    /** Resolves a blocking transaction if its own client does not appear to be finishing it. */
+    /** Resolves a blocking transaction if the client that started it does not appear to be finishing it. */
     public CompletableFuture<Void> onBlocked(int range, Holder holder, RetryBackoff retryBackoff) {
         return retryBackoff.pauses() < PAUSES_BEFORE_ASKING
                 ? Futures.done()
@@ -34,10 +37,10 @@ public final class TransactionResolver {
     }
 
     /**
-     * Queries the coordinator, and finishes the transaction in a range if the outcome is known. A coordinator is
-     * removed only after all its commits have been finished in every range.
+     * Queries the coordinator, and finishes the transaction in a range if the outcome is known. A coordinator's group
+     * is removed only after every commit that it coordinated has been finished in every range.
      *
-     * @param advancesClock whether to use a command, which advances the coordinator's clock, instead of a query
+     * @param advancesClock whether to send a command instead of a query; a command advances the coordinator's clock
      */
     public CompletableFuture<Void> resolve(int range, Holder holder, boolean advancesClock) {
         Request.Builder ask = Request.newBuilder().setAsk(holder);
@@ -51,7 +54,10 @@ public final class TransactionResolver {
         });
     }
 
-    /** Finishes a commit in all participants. Only then may the coordinator forget it (R5). */
+    /**
+     * Finishes a commit in all participating ranges. Only then may the coordinator forget the commit (rule R5 in {@code
+     * docs/internals/ranges.md}).
+     */
     public CompletableFuture<Void> complete(int coordinator, Decision commit) {
         return finish(commit.getParticipantsList(), commit.getTransaction(), commit.getTimestamp())
                 .thenCompose(finished ->

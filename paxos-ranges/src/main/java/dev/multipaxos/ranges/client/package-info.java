@@ -1,4 +1,7 @@
-/** Implements reads and commits as non-blocking steps, so that a simulation can run them. Not for applications. */
+/**
+ * Implements reads and commits as non-blocking steps, so that a simulation can run them. Applications should not use
+ * this package.
+ */
 @NullMarked
 package dev.multipaxos.ranges.client;
 

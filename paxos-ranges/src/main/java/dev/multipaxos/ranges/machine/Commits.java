@@ -15,7 +15,10 @@ import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
 import org.jspecify.annotations.Nullable;
 
-/** Certifies and writes transactions in a range. R1 to R10 are the rules of {@code docs/internals/ranges.md}. */
+/**
+ * Certifies transactions in a range and applies their writes. To certify a transaction is to check that its reads are
+ * still valid. R1 to R10 are the rules of {@code docs/internals/ranges.md}.
+ */
 final class Commits {
 
     /** How long a prepared transaction remains able to commit (R4). */
@@ -56,7 +59,10 @@ final class Commits {
         return Messages.answer(Status.OK).setTimestamp(timestamp).setHolder(holder);
     }
 
-    /** Applies the entry that is the commit point. The clock already covers all prepare timestamps (R3). */
+    /**
+     * Applies the log entry that commits the transaction. The range's clock is already at least as high as every
+     * prepare timestamp (R3).
+     */
     static Answer.Builder decide(RangeState state, Decide decide) {
         if (state.clock > decide.getEnd()) {
             return Messages.answer(Status.LATE); // The transaction may have been reported as aborted (R4).
@@ -77,7 +83,8 @@ final class Commits {
     static Answer.Builder finish(RangeState state, Decision decision) {
         Held held = state.preparedTransactions.remove(decision.getTransaction());
         if (held != null && decision.getTimestamp() > 0) {
-            state.advanceClock(decision.getTimestamp()); // The next user of the keys must get a higher timestamp (R3).
+            // Later transactions on these keys must get higher timestamps (R3).
+            state.advanceClock(decision.getTimestamp());
             state.write(held.getPart(), decision.getTimestamp());
         }
         return Messages.answer(Status.OK);
@@ -88,7 +95,10 @@ final class Commits {
         return Messages.answer(Status.OK);
     }
 
-    /** Returns a transaction's outcome. An abort needs no record, because the clock never goes back (R4). */
+    /**
+     * Returns a transaction's outcome. An undecided transaction counts as aborted once the clock has passed its
+     * deadline. The clock never goes back, so the abort need not be recorded (R4).
+     */
     static Answer.Builder ask(RangeState state, Holder holder) {
         Decision decision = state.decided.get(holder.getTransaction());
         if (decision != null) {
@@ -103,7 +113,9 @@ final class Commits {
         return refusal != null ? refusal : Messages.answer(Status.OK);
     }
 
-    /** {@return the rejection if a part cannot commit now, or null if it can} */
+    /**
+     * {@return the rejection if this range's part of a transaction cannot commit now, or null if the part can commit}
+     */
     private static Answer.@Nullable Builder certify(RangeState state, Part part) {
         for (Relied read : part.getReadsList()) {
             Span keys = Span.of(read.getKeys());
@@ -127,7 +139,7 @@ final class Commits {
             Held writer = state.preparedTransactions.writer(key);
             Held other = writer != null
                     ? writer
-                    : state.preparedTransactions.reader(key); // A held read also conflicts (R2).
+                    : state.preparedTransactions.reader(key); // A read lock also conflicts (R2).
             if (other != null) {
                 return held(key, other);
             }
@@ -135,7 +147,7 @@ final class Commits {
         return null;
     }
 
-    /** {@return a key that may have a version above {@code since}; null if none has (R1)} */
+    /** {@return a key that may have changed after the timestamp {@code since}; null if no key has changed (R1)} */
     private static @Nullable ByteString changed(RangeState state, Span keys, long since) {
         Version newest = state.versions.first(keys);
         if (since < state.versions.completeFrom() && (newest == null || !keys.isOneKey())) {

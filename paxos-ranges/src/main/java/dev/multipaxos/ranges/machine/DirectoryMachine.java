@@ -26,14 +26,14 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * The directory's state machine. It maps keys to ranges and tracks the transfers in progress. A range takes part in one
- * transfer at a time.
+ * The directory's state machine. It maps keys to ranges and tracks the transfers in progress. A transfer moves keys
+ * from one range to another in a split or merge. A range takes part in at most one transfer at a time.
  */
 public final class DirectoryMachine implements StateMachine<Request, Answer> {
 
     private static final int RANGES_MAX = 100_000;
 
-    /** The maximum number of routes or transfers in a response, which is 1 MiB with the longest keys. */
+    /** The maximum number of routes or transfers in a response. With the longest keys, such a response takes 1 MiB. */
     private static final int PAGE = 128;
 
     private final Supplier<Interval> clock;
@@ -48,7 +48,7 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
     /**
      * Creates a directory with one range.
      *
-     * @param clock this host's clock, which clients query; no command depends on it
+     * @param clock this host's clock, which clients query; no command depends on this clock
      */
     public DirectoryMachine(Supplier<Interval> clock) {
         this.clock = clock;
@@ -117,20 +117,22 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
         return Messages.answer(Status.OK).addTransfers(transfer);
     }
 
-    /** Records that the receiver's group exists. */
+    /** Records that the group of the receiving range exists. */
     private Answer.Builder onBegin(long id) {
         Transfer begun = transfers.computeIfPresent(
                 id, (key, transfer) -> transfer.toBuilder().setBegun(true).build());
         return Messages.answer(begun == null ? Status.DONE : Status.OK);
     }
 
-    /** Cancels a transfer that has not begun, because the hosts accept no more groups. */
+    /**
+     * Cancels a transfer, provided that it has not begun. A transfer is cancelled when the hosts accept no more groups.
+     */
     private Answer.Builder onCancel(long id) {
         transfers.computeIfPresent(id, (key, transfer) -> transfer.getBegun() ? transfer : null);
         return Messages.answer(Status.OK);
     }
 
-    /** Switches the route after the receiver has the keys. */
+    /** Routes the keys to the receiving range, after that range has received them. */
     private Answer.Builder onSwitch(long id) {
         Transfer transfer = transfers.get(id);
         if (transfer == null || transfer.getSwitched()) {

@@ -17,13 +17,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The prepared transactions of a range and the keys that they hold. Owned by the apply thread. */
+/** The prepared transactions of a range and the keys that they hold (have locked). Owned by the apply thread. */
 final class PreparedTransactions {
 
     private final Map<Long, Held> byTransaction = new TreeMap<>();
     private final NavigableMap<ByteString, Held> writes = new TreeMap<>(Span.ORDER);
 
-    // The transactions that read a key or span, ordered by id so that all members report the same one.
+    // The transactions that read a key or span, ordered by id so that all members report the same transaction.
     private final Map<ByteString, NavigableSet<Long>> keyReaders = new HashMap<>();
     private final Map<Long, NavigableMap<ByteString, Span>> spansByReader = new TreeMap<>();
 
@@ -47,8 +47,9 @@ final class PreparedTransactions {
     }
 
     /**
-     * {@return the spans that no other span contains, by start key} Among the spans that start at or below any key, the
-     * last to start is also the last to end.
+     * {@return the spans that are not contained in another span, by start key} In the result, a span that starts later
+     * also ends later. To find out whether a key is covered, it is therefore enough to check the last span that starts
+     * at or below the key.
      */
     private static NavigableMap<ByteString, Span> outermost(List<Span> spans) {
         spans.sort(Comparator.comparing(Span::start, Span.ORDER));
@@ -95,7 +96,10 @@ final class PreparedTransactions {
         return writes.subMap(span.start(), span.end());
     }
 
-    /** {@return the transaction with the lowest timestamp that holds a write in a span, or null} */
+    /**
+     * {@return a transaction that holds a key of the span for writing, or null} If there are several, the result is the
+     * transaction with the lowest timestamp.
+     */
     @Nullable
     Held writer(Span span) {
         Held earliest = null;

@@ -18,13 +18,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/** The state machine of one range. It rejects invalid requests with a response and never throws. */
+/** The state machine of one range. It never throws an exception; an invalid request gets a response that rejects it. */
 public final class RangeMachine implements StateMachine<Request, Answer> {
 
-    /** The maximum by which a command's time may be ahead of log time (R9). */
+    /** How far a command's time may be ahead of log time (rule R9 in {@code docs/internals/ranges.md}). */
     private static final long AHEAD_MICROS_MAX = 5_000_000;
 
-    /** No sum of timestamps below this one overflows. */
+    /** Timestamps must be below this limit, so that adding them cannot overflow. */
     private static final long TIMESTAMP_MAX = 1L << 61;
 
     private final Supplier<Optional<GroupStatus>> status;
@@ -34,7 +34,7 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
     /**
      * Creates an empty range.
      *
-     * @param name the name of its group
+     * @param name the name of the range's group
      * @param status returns the group's status on this host without blocking
      */
     public RangeMachine(String name, Supplier<Optional<GroupStatus>> status) {

@@ -51,7 +51,8 @@ final class RangeState {
     /** The keys that this range serves. */
     Span span;
 
-    // At most one of the two transfers is in progress, and its id is greater than lastTransfer.
+    // A transfer of keys is either outgoing (giving) or incoming (taking). At most one transfer is in progress, and its
+    // id is greater than lastTransfer.
     long lastTransfer;
 
     @Nullable
@@ -60,7 +61,7 @@ final class RangeState {
     @Nullable
     Arrival taking;
 
-    /** The clock value when the outgoing keys left the span; empty until then. */
+    /** The clock value at which this range stopped serving the keys of the outgoing transfer; empty until then. */
     OptionalLong sealedAt = OptionalLong.empty();
 
     RangeState(Span span) {
@@ -72,9 +73,9 @@ final class RangeState {
     }
 
     /**
-     * Advances the clock to log time. A clock that is already ahead advances 10% slower than log time, so that prepared
-     * transactions still expire and versions still age. The steps are long compared with the millisecond resolution of
-     * log time, and short compared with a jump of log time.
+     * Advances the clock to log time. If the clock is already ahead of log time, it keeps advancing, but 10% slower
+     * than log time. Prepared transactions therefore still expire, and versions still age. The clock advances in steps.
+     * A step is long compared with the millisecond resolution of log time, and short compared with a jump of log time.
      */
     void followLog(long logTime) {
         advanceClock(logTime);
@@ -90,7 +91,10 @@ final class RangeState {
         return Math.max(clock - KEPT_MICROS, versions.completeFrom());
     }
 
-    /** {@return the timestamp at or below which no new version can appear in a span (R1)} */
+    /**
+     * {@return the timestamp up to which a span is final} Every new version in the span will have a higher timestamp
+     * (rule R1 in {@code docs/internals/ranges.md}).
+     */
     long safeTimestamp(Span keys) {
         Held writer = preparedTransactions.writer(keys);
         return writer == null ? clock : writer.getTimestamp() - 1;
@@ -168,7 +172,7 @@ final class RangeState {
         return state;
     }
 
-    /** {@return a checksum of the header and of a sample of versions chosen by the seed} */
+    /** {@return a checksum of the header and of a sample of versions} The seed selects the sample. */
     long digest(long seed) {
         CRC32C sum = new CRC32C();
         sum.update(head().build().toByteArray());

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 /** Serves reads from the applied state of a range's replica. */
 final class Reads {
 
-    /** A page ends when its keys and values have reached this size. */
+    /** A page of read results ends when the total size of its keys and values reaches this many bytes. */
     static final int PAGE_BYTES = 256 << 10;
 
-    /** The maximum number of keys examined for one page, which takes a few milliseconds. */
+    /** The maximum number of keys examined for one page. Examining this many keys takes a few milliseconds. */
     static final int EXAMINED_MAX = 10_000;
 
     private Reads() {}
@@ -32,7 +32,8 @@ final class Reads {
                 ? Math.max(read.getAt(), state.safeTimestamp(keys))
                 : read.getAt();
         if (at > state.clock) {
-            return Messages.answer(Status.BEHIND); // A commit may still get a timestamp at or below the read's (R8).
+            // A commit may still get a timestamp at or below the read's timestamp (rule R8).
+            return Messages.answer(Status.BEHIND);
         }
         Held writer = state.preparedTransactions.writer(keys);
         if (writer != null && (writer.getTimestamp() <= at || state.safeTimestamp(keys) < state.horizon())) {
@@ -45,7 +46,10 @@ final class Reads {
         return writer == null ? page : page.setHolder(writer.getHolder());
     }
 
-    /** Sealed keys remain readable at timestamps up to the seal. */
+    /**
+     * A transfer seals the outgoing keys, which removes them from this range's span. They remain readable here at
+     * timestamps up to the time of sealing.
+     */
     private static boolean wasHereAt(RangeState state, Span keys, Read read) {
         return state.giving != null
                 && state.sealedAt.isPresent()
@@ -76,7 +80,9 @@ final class Reads {
     }
 
     /**
-     * Lists the keys that changed. A held key counts as changed, because its write may already be acknowledged (R7).
+     * Lists the keys that have changed since the given timestamp. A key that a prepared transaction has locked for
+     * writing counts as changed, because the write may already have been acknowledged (rule R7 in {@code
+     * docs/internals/ranges.md}).
      */
     static Answer.Builder changes(RangeState state, Relied cached) {
         Span keys = Span.of(cached.getKeys());

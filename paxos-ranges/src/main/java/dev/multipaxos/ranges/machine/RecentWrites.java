@@ -7,8 +7,8 @@ import java.util.Deque;
 import java.util.stream.Stream;
 
 /**
- * The most recently written versions, for caches and transfers that request changes. Only queries read them, so they
- * may differ between members. Owned by the apply thread.
+ * The most recently written versions of keys. Caches and transfers use this list to find out which keys have changed.
+ * Only queries read the list, so it may differ between members. Owned by the apply thread.
  */
 final class RecentWrites {
 
@@ -27,7 +27,7 @@ final class RecentWrites {
         }
     }
 
-    /** Discards the versions at or below the read horizon. */
+    /** Discards the versions at or below the horizon, which is the lowest timestamp that can still be read. */
     void collect(long horizon) {
         while (!versions.isEmpty() && versions.getFirst().getTimestamp() <= horizon) {
             forgetOldest();
@@ -40,7 +40,10 @@ final class RecentWrites {
         completeAbove = Math.max(completeAbove, oldest.getTimestamp());
     }
 
-    /** Records that versions up to a timestamp arrived by a snapshot or transfer and are not listed here. */
+    /**
+     * Records that this list is incomplete up to the given timestamp, because versions arrived in a snapshot or a
+     * transfer.
+     */
     void missed(long upTo) {
         completeAbove = Math.max(completeAbove, upTo);
     }

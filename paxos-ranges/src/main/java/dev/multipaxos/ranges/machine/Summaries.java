@@ -9,12 +9,14 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the summary that a range's replica reports, including its split point. */
+/**
+ * Builds the summary that a replica reports about its range. The summary can include a key at which to split the range.
+ */
 final class Summaries {
 
     private static final int LISTED_MAX = 1_024;
 
-    /** Each half of a split gets at least 1/SHARE_MIN of the bytes or requests. */
+    /** Each of the two ranges that result from a split gets at least 1/SHARE_MIN of the bytes or requests. */
     private static final int SHARE_MIN = 10;
 
     private Summaries() {}
@@ -40,7 +42,7 @@ final class Summaries {
         return middle == null ? summary : summary.setMiddle(middle);
     }
 
-    /** {@return the key with about half of the weight below it; null if one key has nearly all of it} */
+    /** {@return the key that divides the total weight roughly in half; null if one key has nearly all of the weight} */
     private static <T> @Nullable ByteString middle(
             Iterable<T> sorted, Function<T, ByteString> keyOf, ToLongFunction<T> weightOf, long total) {
         ByteString best = null;

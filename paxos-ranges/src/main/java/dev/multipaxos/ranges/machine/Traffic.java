@@ -8,8 +8,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Counts the requests to a range's replica and samples their keys. No command depends on this state, so it may differ
- * between members. Owned by the apply thread.
+ * Counts the requests that a replica of a range receives, and samples the keys of those requests. No command depends on
+ * this state, so it may differ between members. Owned by the apply thread.
  */
 final class Traffic {
 
@@ -42,7 +42,7 @@ final class Traffic {
         return calls;
     }
 
-    /** {@return the sorted keys of the most recent requests that lie in a span} */
+    /** {@return the recently sampled keys that lie in the given span, in sorted order} */
     List<ByteString> sample(Span span) {
         return sample.stream().filter(span::contains).sorted(Span.ORDER).toList();
     }

@@ -19,9 +19,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps that the two ranges of a transfer execute. Several drivers may run concurrently, and their messages may be
- * delayed arbitrarily. Each step therefore names its transfer, is idempotent, and does nothing once the transfer has
- * ended in this range.
+ * The steps of a transfer, which moves keys from a source range to a receiving range. A driver ({@code TransferDriver})
+ * sends the steps to the two ranges. Several drivers may run concurrently, and their messages may be delayed
+ * arbitrarily. Each step therefore carries the id of its transfer, is idempotent, and does nothing once the transfer
+ * has ended in this range.
  */
 final class TransferSteps {
 
@@ -40,7 +41,10 @@ final class TransferSteps {
         return gives(state, transfer.getId()) ? Messages.answer(Status.OK) : unknown(state, transfer.getId());
     }
 
-    /** Returns one chunk. A copy round that starts with this chunk is complete up to the response's timestamp. */
+    /**
+     * Returns one chunk of versions. Versions are copied in rounds. If this chunk is the first of a round, the receiver
+     * has every version up to the timestamp in this response once the round ends.
+     */
     static Answer.Builder export(RangeState state, Export export) {
         if (!gives(state, export.getTransfer())) {
             return unknown(state, export.getTransfer());
@@ -157,7 +161,7 @@ final class TransferSteps {
         if (answer.getStatus() == Status.OK) {
             Transfer transfer = requireNonNull(state.taking).getTransfer();
             Span keys = Span.of(transfer.getKeys());
-            state.advanceClock(giversClock); // No version may appear below a timestamp already read at the source.
+            state.advanceClock(giversClock); // New versions must be newer than any read that the source has served.
             state.versions.lackBelow(Math.min(last.getCompleteFrom(), state.clock));
             state.recent.missed(state.clock);
             state.span = state.span.isEmpty() ? keys : new Span(state.span.start(), keys.end());
@@ -167,7 +171,11 @@ final class TransferSteps {
         return answer;
     }
 
-    /** A delayed driver may recreate a removed group. The new group has a different token, so it receives no keys. */
+    /**
+     * Returns the incoming transfer if the step carries its id and token, and null otherwise. The token is needed
+     * because a delayed driver may recreate a removed group. The new group has a different token, so it receives no
+     * keys.
+     */
     private static @Nullable Arrival taking(RangeState state, Arrival step) {
         Arrival taking = state.taking;
         return taking != null

@@ -15,18 +15,24 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The versions of a range's keys. The same calls produce the same versions on all members, whether or not a member
- * restored a snapshot in between. Owned by the apply thread.
+ * The versions of a range's keys. The same sequence of calls produces the same versions on all members, even if a
+ * member restores a snapshot between two calls. Owned by the apply thread.
  */
 final class Versions {
 
     /** The approximate heap usage of a version, excluding its key and value. */
     private static final int OVERHEAD_BYTES = 160;
 
-    /** Above this size, overwritten versions are collected early; otherwise one key could fill the heap. */
+    /**
+     * If the overwritten versions together exceed this size, they are garbage-collected early. Without this limit, the
+     * versions of one key could fill the heap.
+     */
     static final long HIDDEN_BYTES_MAX = 32 << 20;
 
-    /** The approximate maximum number of old versions that one command removes, which takes a few milliseconds. */
+    /**
+     * The approximate maximum number of old versions that one command removes. Removing this many takes a few
+     * milliseconds.
+     */
     private static final int COLLECTED_MAX = 16_384;
 
     /** Orders versions by key, and the versions of one key from newest to oldest. */
@@ -37,7 +43,7 @@ final class Versions {
 
     private final NavigableSet<Version> all = new TreeSet<>(ORDER);
 
-    /** Every version that is a deletion or hides an older version is in this queue or in {@code keptDeletions}. */
+    /** If a version is a deletion or overwrites an older version, it is in this queue or in {@code keptDeletions}. */
     private final Queue<Version> hiding =
             new PriorityQueue<>(Comparator.comparingLong(Version::getTimestamp).thenComparing(ORDER));
 
@@ -90,19 +96,21 @@ final class Versions {
     }
 
     /**
-     * Removes versions that are invisible to reads at or above a timestamp, and newer ones while overwritten versions
-     * exceed their size limit.
+     * Removes the versions that no read at or above the timestamp {@code oldest} can see. While the overwritten
+     * versions exceed their size limit, it also removes versions that were overwritten more recently.
      *
-     * @param clock no version that is visible at this timestamp is removed
-     * @param keepsDeletions true during a transfer, whose receiver would otherwise keep keys that were deleted
-     *     meanwhile
+     * @param clock the range's clock; a version that is visible at this timestamp is never removed
+     * @param keepsDeletions true during a transfer. If deletions were removed then, the receiving range would keep keys
+     *     that were deleted during the transfer
      */
     void collect(long oldest, long clock, boolean keepsDeletions) {
         if (!keepsDeletions) {
             hiding.addAll(keptDeletions);
             keptDeletions.clear();
         }
-        int count = all.size(); // Count only removals, because a restored member has fewer entries that remove nothing.
+        // The limit counts removed versions, not queue entries: some entries remove nothing, and a member that has
+        // restored a snapshot has fewer of these entries.
+        int count = all.size();
         while (!hiding.isEmpty()
                 && hiding.element().getTimestamp() <= (hiddenBytes > HIDDEN_BYTES_MAX ? clock : oldest)
                 && count - all.size() < COLLECTED_MAX) {
@@ -121,8 +129,8 @@ final class Versions {
     }
 
     /**
-     * {@return the timestamp from which the history is complete} No version that is visible at or above it, and no
-     * deletion above it, has been removed.
+     * {@return the timestamp from which the history is complete} Every version that is visible at or above this
+     * timestamp is still stored, and so is every deletion above this timestamp.
      */
     long completeFrom() {
         return completeFrom;
@@ -165,8 +173,8 @@ final class Versions {
     }
 
     /**
-     * {@return the versions starting at a random key} The key is chosen byte by byte among the existing keys, so any
-     * key can be reached without iterating to it.
+     * {@return the versions starting at a random key} The starting key is chosen from the existing keys, one byte at a
+     * time. Any key can therefore be chosen without iterating over the keys before it.
      */
     Stream<Version> fromAnywhere(SplittableRandom random) {
         NavigableSet<Version> among = all;

@@ -1,4 +1,7 @@
-/** The state machines of a range and of the directory ({@code docs/internals/ranges.md}). Not for applications. */
+/**
+ * The state machines of a range and of the directory, which maps keys to ranges ({@code docs/internals/ranges.md}). Not
+ * for applications.
+ */
 @NullMarked
 package dev.multipaxos.ranges.machine;
 

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The host operations that maintenance needs. Groups are identified by the numbers of {@link GroupNames}. No method
- * blocks.
+ * The operations on a host that range maintenance needs. Groups are identified by number, as defined in {@link
+ * GroupNames}. No method blocks.
  */
 public interface Hosting {
 
@@ -15,15 +15,15 @@ public interface Hosting {
      * A range that this host leads.
      *
      * @param range the range number
-     * @param chosenUpTo the end of the chosen prefix of its log
+     * @param chosenUpTo the slot up to which the range's log is chosen without gaps
      * @param isAwake whether the range was recently active
      */
     record Led(int range, long chosenUpTo, boolean isAwake) {}
 
-    /** {@return the ranges that this host leads, without waking any} */
+    /** {@return the ranges that this host leads} The call does not wake a quiescent range. */
     List<Led> led();
 
-    /** {@return the ranges among a host's groups that the host leads} */
+    /** {@return the ranges that the given host leads, selected from the given groups} */
     static List<Led> led(int host, List<GroupStatus> groups) {
         return groups.stream()
                 .filter(group -> group.type().equals(GroupNames.RANGE_TYPE)

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Maintains the ranges that a host leads. It keeps no essential state: each step is recorded in a log, so the next
- * leader can resume. Ticks come from one thread at a time.
+ * Maintains the ranges that a host leads. This class keeps no essential state: each step is recorded in a replicated
+ * log, so a range's next leader can resume the work. Only one thread at a time calls {@link #tick}.
  */
 public final class Maintenance {
 
@@ -65,8 +65,8 @@ public final class Maintenance {
     }
 
     /**
-     * Bootstraps the directory and the first range. Neither is recreated after it was removed, because an empty group
-     * would claim keys that other ranges own.
+     * Bootstraps the directory (the group that maps keys to ranges) and the first range. If either group has been
+     * removed, it is not recreated, because the new, empty group would claim keys that other ranges own.
      */
     private CompletableFuture<Void> bootstrap() {
         Request question = Request.newBuilder().setKnows(GroupNames.FIRST).build();
@@ -94,8 +94,8 @@ public final class Maintenance {
     }
 
     /**
-     * Drives one transfer whose source range this host leads. Transfers are picked round-robin, because one may be
-     * stuck.
+     * Carries out one transfer of keys out of a range that this host leads. Transfers are picked round-robin, so that a
+     * stuck transfer does not block the others.
      */
     private CompletableFuture<Void> transfer(Set<Integer> led) {
         Request.Builder question = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());

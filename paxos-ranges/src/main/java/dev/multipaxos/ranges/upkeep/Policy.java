@@ -7,8 +7,8 @@ import java.time.Duration;
  *
  * @param splitBytes the size above which a range splits
  * @param splitCallsPerSecond the request rate above which a range splits
- * @param splitAfter how long that rate must be sustained
- * @param mergeAfter how long two small adjacent ranges must have low load
+ * @param splitAfter how long the request rate must stay above that threshold before the range splits
+ * @param mergeAfter how long two small adjacent ranges must have low load before they merge
  */
 public record Policy(long splitBytes, long splitCallsPerSecond, Duration splitAfter, Duration mergeAfter) {
 

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Maintains one range while this host leads it: finishes abandoned transactions, triggers the collection of old
- * versions, and removes the range when it is no longer needed. A quiescent range with no pending work is skipped. One
- * check runs at a time and owns the fields.
+ * versions, and removes the range when it is no longer needed. A quiescent range with no pending work is skipped. Only
+ * one maintenance check runs at a time, and only that check accesses the fields.
  */
 final class RangeMaintainer {
 
@@ -40,13 +40,13 @@ final class RangeMaintainer {
     private final SplitMergePolicy splitMergePolicy;
 
     // The cleanup of abandoned transactions is a separate task, because it waits for other ranges and must not delay
-    // the checks.
+    // the maintenance checks.
     private final RetriedTask checkTask;
     private final RetriedTask cleanupTask;
 
     private long chosenUpTo = -1;
     private boolean isSettled;
-    private Set<Long> openBefore = Set.of(); // transactions held or decided at the previous check
+    private Set<Long> openBefore = Set.of(); // transactions that had locks or a commit record at the last check
     private long clock;
     private long clockMovedNanos;
 
@@ -71,7 +71,10 @@ final class RangeMaintainer {
         });
     }
 
-    /** Reads linearizably, because a stale summary could cause newer pending work to be skipped. */
+    /**
+     * Reads the range's summary. The read is linearizable, because a stale summary might omit recent pending work,
+     * which would then be skipped.
+     */
     private CompletableFuture<Answer> describe() {
         return caller.describe(range, Groups.Reach.LINEARIZABLE, Measure.NOTHING);
     }
@@ -93,7 +96,7 @@ final class RangeMaintainer {
     }
 
     /**
-     * Finishes the transactions that were already pending at the previous check, whose clients have probably failed.
+     * Finishes the transactions that were already pending at the previous check. Their clients have probably failed.
      */
     private CompletableFuture<Void> sweep(Summary summary, Set<Long> before) {
         return CompletableFuture.allOf(Stream.concat(
@@ -106,7 +109,10 @@ final class RangeMaintainer {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Only commands collect old versions, so that all members keep the same ones. */
+    /**
+     * Proposes a command to an idle range that has old versions. Old versions are garbage-collected only while a
+     * command is applied, so that all members keep the same versions.
+     */
     private CompletableFuture<?> age(Summary summary, long clockNow) {
         long nanos = caller.groups().nanoTime();
         if (clockNow != clock) {
@@ -119,9 +125,10 @@ final class RangeMaintainer {
     }
 
     /**
-     * Removes the range once the directory no longer lists it and it has no unfinished commit. An unlisted range never
-     * receives keys again, so it coordinates no new commits. Existing commits must finish first, because a client that
-     * queries a removed coordinator treats the transaction as aborted.
+     * Removes the range once it is no longer listed in the directory and has no unfinished commit. An unlisted range
+     * never receives keys again, so it coordinates no new commits. The commits that it already coordinates must finish
+     * first: if a client asks a removed range for the outcome of a transaction, the client treats the transaction as
+     * aborted.
      */
     private CompletableFuture<Void> removeIfDone() {
         return caller.read(

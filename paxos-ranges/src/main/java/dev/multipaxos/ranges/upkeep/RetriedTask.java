@@ -7,7 +7,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A background task that a later tick restarts once it has completed or failed. Started by one thread at a time. */
+/**
+ * A background task. After the task has completed or failed, a later maintenance tick starts it again. Only one thread
+ * at a time starts the task.
+ */
 final class RetriedTask {
 
     private static final Logger LOG = LoggerFactory.getLogger(RetriedTask.class);
@@ -25,8 +28,8 @@ final class RetriedTask {
             last = Futures.done().thenCompose(nothing -> work.get()).whenComplete((result, failure) -> {
                 long count = failure == null ? 0 : failures + 1;
                 failures = count;
-                // A single failure is normal during an election or restart. Repeated failures are logged exponentially
-                // less often.
+                // A single failure is normal during an election or restart. Repeated failures are logged when their
+                // count reaches 2, 4, 8 and so on.
                 if (failure != null && !(Futures.cause(failure) instanceof PaxosException) && count == 1) {
                     LOG.warn("{} failed and will be retried", what, Futures.cause(failure));
                 } else if (failure != null && count > 1 && Long.bitCount(count) == 1) {

@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decides when a range splits or merges into the preceding range. One check runs at a time. */
+/** Decides when a range splits, and when it merges into the preceding range. One check runs at a time. */
 final class SplitMergePolicy {
 
     private static final Logger LOG = LoggerFactory.getLogger(SplitMergePolicy.class);
 
-    /** The interval between searches for a split point in an oversized range that has not split. */
+    /** If an oversized range has not split, the search for a split point is repeated at this interval. */
     private static final long MIDDLE_EVERY_NANOS = 10_000_000_000L;
 
     /** A sample of a range's request counter. */
     private record Count(int range, long calls, long nanos) {
 
-        /** {@return the requests per second since an earlier sample; infinite if the two are not comparable} */
+        /** {@return the requests per second since an earlier sample; infinite if the two samples are not comparable} */
         double rateSince(@Nullable Count earlier) {
             return earlier == null || earlier.range != range || earlier.calls > calls
                     ? Double.POSITIVE_INFINITY
@@ -44,10 +44,10 @@ final class SplitMergePolicy {
 
     private @Nullable Count lastSample;
     private long calmNanos; // when the rate was last below the split threshold
-    private long walkNanos; // the earliest time of the next search, unless the range's keys change
+    private long walkNanos; // no split point is searched for before this time, unless the range's span changes
     private Keys walked = Keys.getDefaultInstance();
 
-    // Adjacent ranges are compared at intervals of half of mergeAfter.
+    // The range and its neighbour are checked for a merge twice per mergeAfter period.
     private long comparedNanos;
     private @Nullable Count own;
     private @Nullable Count below;
@@ -60,7 +60,10 @@ final class SplitMergePolicy {
         this.comparedNanos = caller.groups().nanoTime();
     }
 
-    /** {@return whether it is time to compare the range with its neighbour, even if it is quiescent} */
+    /**
+     * {@return whether it is time to check the range and its neighbour for a merge} This check is due even if the range
+     * is quiescent.
+     */
     boolean isDue() {
         return range != GroupNames.FIRST
                 && caller.groups().nanoTime() - comparedNanos >= TimeUnit.NANOSECONDS.convert(policy.mergeAfter()) / 2;

@@ -24,19 +24,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives a transfer from its current step to completion ({@code docs/internals/ranges.md}). A driver may stop at any
- * step, and several may run concurrently. One step runs at a time and owns the fields.
+ * Carries out the remaining steps of a transfer, which moves keys from one range to another ({@code
+ * docs/internals/ranges.md}). A driver may stop at any step, and several drivers may run concurrently. Within a driver,
+ * only one step runs at a time, and only that step accesses the fields.
  */
 final class TransferDriver {
 
     private static final Logger LOG = LoggerFactory.getLogger(TransferDriver.class);
 
-    /** The keys are sealed once a round copies fewer bytes than this, or after ROUNDS_MAX rounds. */
+    /**
+     * Keys are copied in rounds. Once a round copies fewer bytes than this, or after ROUNDS_MAX rounds, the keys are
+     * sealed, which means that the source range stops accepting writes to them.
+     */
     private static final long LAST_ROUND_BYTES = 64 << 10;
 
     private static final int ROUNDS_MAX = 8;
 
-    /** The pause per copied byte until the keys are sealed, which limits copying to 16 MB/s. */
+    /**
+     * Until the keys are sealed, the driver pauses this long for each copied byte. The pauses limit copying to 16 MB/s.
+     */
     private static final long NANOS_PER_BYTE = 62;
 
     private final Caller caller;
@@ -51,7 +57,7 @@ final class TransferDriver {
     private long bytes;
     private @Nullable Answer firstPiece;
 
-    /** The backoff that starts when keys are found to be still held after the seal. */
+    /** The backoff for waiting on prepared transactions that still lock keys after the keys were sealed. */
     private @Nullable RetryBackoff draining;
 
     TransferDriver(Caller caller, Hosting hosting, Transfer transfer) {
@@ -71,7 +77,10 @@ final class TransferDriver {
                         .thenCompose(begun -> unlessDone(begun, this::resume));
     }
 
-    /** Cancels a split that the hosts lack capacity for, because it would block the merge that frees capacity. */
+    /**
+     * Cancels a split if the hosts have no capacity for the new group. Otherwise the pending split would block a merge
+     * that could free capacity.
+     */
     private CompletableFuture<Void> cancelIfRefused(Throwable failure) {
         if (!(Futures.cause(failure) instanceof PaxosException.NotExecuted refusal)) {
             return failedFuture(failure);
@@ -97,7 +106,7 @@ final class TransferDriver {
                         transfer.getTo()));
     }
 
-    /** Completes when the receiver has the keys. Neither range responds DONE before that. */
+    /** Completes when the receiving range has the keys. Until then, neither range responds with the status DONE. */
     private CompletableFuture<Void> moveKeys() {
         token = caller.groups().random();
         return step(transfer.getTo(), Request.newBuilder().setExpect(arrival()))

@@ -1,12 +1,15 @@
 package dev.multipaxos.ranges.wire;
 
-/** The group names of the directory and the ranges. These names are stored in the hosts' catalog. */
+/**
+ * The group names of the ranges and of the directory, which maps keys to ranges. These names are stored in the catalog,
+ * which lists the groups of the hosts.
+ */
 public final class GroupNames {
 
-    /** The number that identifies the directory among the range numbers. */
+    /** The group number of the directory. Every other group number identifies a range. */
     public static final int DIRECTORY = 0;
 
-    /** The range that initially has all keys, and always has the lowest ones. */
+    /** The number of the first range. This range initially owns all keys, and it always owns the lowest keys. */
     public static final int FIRST = 1;
 
     public static final String DIRECTORY_TYPE = "ranges/directory";

@@ -15,7 +15,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Encodes requests, responses and snapshots. Any request that decodes can be executed, if only to be rejected. */
+/**
+ * Encodes requests, responses and snapshots. Every request that can be decoded can also be executed, although the
+ * result may be a rejection.
+ */
 public final class Messages {
 
     public static final Codec<Request> REQUESTS =
@@ -61,7 +64,10 @@ public final class Messages {
         return answer(Status.INVALID).setText(why);
     }
 
-    /** {@return a snapshot of the messages, which must not be modified afterwards} */
+    /**
+     * {@return a snapshot that consists of the given messages} The caller must not modify the lists of messages
+     * afterwards.
+     */
     public static Snapshot snapshot(MessageLite head, List<List<? extends MessageLite>> lists) {
         return out -> {
             CodedOutputStream coded = CodedOutputStream.newInstance(out);

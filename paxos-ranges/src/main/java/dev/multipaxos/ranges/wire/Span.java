@@ -13,7 +13,10 @@ import java.util.HexFormat;
  */
 public record Span(ByteString start, ByteString end) {
 
-    /** The span of all keys. No key begins with the byte 0xff, because each begins with its table's name in UTF-8. */
+    /**
+     * The span of all keys. No key begins with the byte 0xff, because every key begins with its table's name in UTF-8,
+     * and UTF-8 never uses that byte.
+     */
     public static final Span ALL = new Span(ByteString.EMPTY, ByteString.copyFrom(new byte[] {(byte) 0xff}));
 
     public static final Span NONE = new Span(ByteString.EMPTY, ByteString.EMPTY);
@@ -85,7 +88,10 @@ public record Span(ByteString start, ByteString end) {
         return compare(key, end) < 0 ? new Span(start, key) : this;
     }
 
-    /** {@return a human-readable key: its table, a slash, and the key as text, or in hex if it is not text} */
+    /**
+     * {@return a key in human-readable form} The form is the table name, a slash, and the rest of the key. A key that
+     * is not text is shown in hex.
+     */
     public static String show(ByteString key) {
         int name = 0;
         while (name < key.size() && key.byteAt(name) != 0) {

@@ -28,7 +28,10 @@ class TimeTest {
     private final ScriptedGroups groups = new ScriptedGroups(this::answer);
     private final Caller caller = new Caller(groups, null, Duration.ofSeconds(10));
 
-    /** Simulates a single range. Every read finds a write whose client is still in its commit wait. */
+    /**
+     * Simulates a single range. Every read finds a write whose client is still waiting for the commit timestamp to be
+     * certainly in the past (commit wait).
+     */
     private CompletableFuture<Answer.Builder> answer(Request question) {
         Answer.Builder answer = Answer.newBuilder();
         return switch (question.getKindCase()) {
@@ -40,7 +43,7 @@ class TimeTest {
         };
     }
 
-    /** Returns the time as of the end of the round trip. */
+    /** Responds with the time at which the round trip ends. */
     private CompletableFuture<Answer.Builder> timeResponse() {
         groups.nanos += (tripsMillis.size() > 1 ? tripsMillis.remove() : tripsMillis.element()) * 1_000_000;
         long micros = groups.nanos / 1_000;

@@ -33,7 +33,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the encoding of commands and snapshots in format 1 never changes, because later versions must read them.
+ * Tests that the format 1 encoding of commands and snapshots never changes. Later versions must be able to read this
+ * encoding.
  */
 class FormatsTest {
 

@@ -45,7 +45,7 @@ final class LocalRange implements StateMachine.Context {
         return new Span(bytes(start), bytes(end)).toKeys();
     }
 
-    /** {@return a part that writes a key, or deletes it if the value is null} */
+    /** {@return a part of a transaction that writes the key, or deletes the key if the value is null} */
     static Part.Builder writing(String key, @Nullable String value) {
         Version.Builder write = Version.newBuilder().setKey(bytes(key));
         return Part.newBuilder().addWrites(value == null ? write : write.setValue(bytes(value)));

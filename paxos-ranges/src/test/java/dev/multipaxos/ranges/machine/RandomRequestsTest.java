@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that every decodable request gets a response, and that a restored replica responds like one that was never
- * restored.
+ * Tests that every decodable request gets a response, and that restoring a replica from a snapshot does not change its
+ * responses.
  */
 class RandomRequestsTest {
 

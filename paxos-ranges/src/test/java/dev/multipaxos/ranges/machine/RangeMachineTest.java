@@ -23,7 +23,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests a single range over time and at its limits. The model in the test kit checks the commit rules. */
+/**
+ * Tests how a single range behaves as time passes and when it reaches its limits. The commit rules are checked
+ * separately, by {@code RangeModel} in the test kit.
+ */
 class RangeMachineTest {
 
     private final LocalRange range = new LocalRange(GroupNames.FIRST);

@@ -37,7 +37,7 @@ class TransferStepsTest {
         source.apply(Request.newBuilder().setOffer(SPLIT));
     }
 
-    /** Copies the versions newer than the given timestamp, and returns the first piece. */
+    /** Copies the versions newer than the given timestamp, and returns the first chunk that was copied. */
     private Answer copy(long since) {
         Export.Builder export = Export.newBuilder().setTransfer(1).setSince(since);
         Answer first = source.query(Request.newBuilder().setExport(export));

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encrypts and decrypts pieces of files with AES-256 in Galois/Counter Mode. Each piece has a number that is unique
- * within its file and forms the nonce. Not thread-safe.
+ * within its file. This number is used as the nonce. Not thread-safe.
  */
 public final class ContentCipher {
     /** The size of the authentication tag that encryption adds to a piece. */
@@ -21,7 +21,7 @@ public final class ContentCipher {
 
     private final Keyring keys;
     private final byte[] nonce = new byte[NONCE_BYTES];
-    private @Nullable Cipher cipher; // Created lazily, because most storages are not encrypted.
+    private @Nullable Cipher cipher; // Created lazily, because most data directories are not encrypted.
     private @Nullable Encryption last;
     private @Nullable SecretKey keyOfLast;
 
@@ -32,7 +32,7 @@ public final class ContentCipher {
     /**
      * Encrypts a piece in place.
      *
-     * @param how the encryption parameters of the file, which must have been created in this run
+     * @param how the encryption parameters of the file. They must have been created since the storage was last opened
      * @param number the number of the piece
      * @param head associated data, which is authenticated but not encrypted
      * @param buffer holds the piece, followed by space for {@link #TAG_BYTES}

@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * @param keyId the id of the key
- * @param salt a random value chosen when the file was created; with the key it yields the file key ({@link Keyring})
- * @param proof derived from the key and the salt, so that a wrong key with the same id is not mistaken for corruption
+ * @param salt a random value chosen when the file was created. The file's own key is derived from the salt and the
+ *     application's key ({@link Keyring})
+ * @param proof a check value derived from the application's key and the salt. It reveals a wrong key that has the right
+ *     id, which would otherwise be mistaken for corruption
  */
 public record Encryption(String keyId, Bytes salt, Bytes proof) {
     public static final int ID_BYTES_MAX = 1024;

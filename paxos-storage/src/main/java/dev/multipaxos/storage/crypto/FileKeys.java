@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records which keys each segment and snapshot uses, from the creation of the file until it is deleted. A snapshot is
- * recorded under its temporary name, which stays the same when its kind changes. Thread-safe.
+ * recorded under its temporary name, which stays the same even when the snapshot's file is renamed to reflect a new
+ * kind ({@code SnapshotName.Kind}). Thread-safe.
  */
 public final class FileKeys {
 
@@ -20,7 +21,10 @@ public final class FileKeys {
     private final Map<String, List<String>> byFile = new ConcurrentHashMap<>();
     private final boolean isEnabled;
 
-    /** Creates an instance. It is disabled for a storage without keys, which has no key usage to report. */
+    /**
+     * Creates an instance. If the storage has no keys, there is no key usage to report, so the instance is disabled and
+     * records no files.
+     */
     FileKeys(boolean isEnabled) {
         this.isEnabled = isEnabled;
     }
@@ -48,7 +52,10 @@ public final class FileKeys {
         byFile.remove(file);
     }
 
-    /** {@return whether any part of a file was written with a different key than this one; null means no key} */
+    /**
+     * {@return whether any part of a file was written with a key other than the given key} A null key stands for no
+     * encryption.
+     */
     boolean usesOtherKey(String file, @Nullable String key) {
         String wanted = key == null ? CLEAR : key;
         return byFile.getOrDefault(file, List.of()).stream().anyMatch(id -> !id.equals(wanted));

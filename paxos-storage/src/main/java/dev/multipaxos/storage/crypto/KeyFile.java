@@ -20,8 +20,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads keys from a text file, and tolerates the variations of a hand-edited file. Error messages never quote the
- * file's content, except for key ids.
+ * Reads keys from a text file, and tolerates the differences in formatting that occur when a file is edited by hand.
+ * Error messages never quote the file's content, except for key ids.
  */
 public final class KeyFile implements StorageKeys {
     private static final String PLAIN = "plain";
@@ -35,12 +35,13 @@ public final class KeyFile implements StorageKeys {
 
     public KeyFile(Path file) {
         this.file =
-                // Messages then show where the file was expected.
+                // With an absolute path, messages show where the file was expected.
                 Objects.requireNonNull(file, "file").toAbsolutePath();
     }
 
     /**
      * The content of the file.
+     *
      * @param keys the keys, by id
      * @param current the id in the last line; null if that line is {@code plain}
      */
@@ -121,7 +122,7 @@ public final class KeyFile implements StorageKeys {
                     : Base64.getDecoder().decode(text.replace('-', '+').replace('_', '/'));
             return bytes.length == Keyring.KEY_BYTES ? new SecretKeySpec(bytes, "AES") : null;
         } catch (IllegalArgumentException e) {
-            return null; // The exception's message quotes a part of the key.
+            return null; // The exception is dropped, because its message quotes a part of the key.
         }
     }
 

@@ -23,12 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The keys of a storage during one run.
+ * The encryption keys that a {@code FileStorage} uses during one run, that is, from the time it is opened until it is
+ * closed.
  *
  * <p>Data is never encrypted directly with a key that the application supplies. Each file has its own key, which is
  * derived from the application's key and 32 random bytes in the file's header. Only the process that created a file
- * encrypts with that file's key. It is therefore enough that each position in a file is encrypted once per run: neither
- * a crash nor starting a copy of the directory can cause a nonce to be reused
+ * encrypts with that file's key. To keep nonces unique, it is therefore enough that a run encrypts each position in a
+ * file only once. A nonce cannot be reused after a crash, or when a node is started on a copy of the directory
  * (docs/decisions/0042-each-file-has-a-key-of-its-own.md).
  *
  * <p>Thread-safe.
@@ -65,6 +66,7 @@ public final class Keyring {
 
     /**
      * Creates a keyring that has not loaded any key yet.
+     *
      * @param source supplies the keys; null disables encryption
      * @param required whether files without encryption are refused
      * @param path the directory, for messages
@@ -93,7 +95,10 @@ public final class Keyring {
         return source != null;
     }
 
-    /** Loads the key for new files. Called first at startup, so that no file has been modified if this fails. */
+    /**
+     * Loads the key for new files. This method is called first at startup, so if it fails, no file has been modified
+     * yet.
+     */
     public void choose() throws StorageException {
         current = source == null ? null : ask(source);
     }
@@ -141,7 +146,7 @@ public final class Keyring {
 
     /**
      * Reloads the keys in the background. The journal must not wait for an unresponsive key service, or fail because a
-     * key file is being edited. The result applies to the files that are created afterwards.
+     * key file is being edited. The reloaded key applies to the files that are created afterwards.
      */
     public void reloadInBackground() {
         if (source != null && asking.compareAndSet(false, true)) {
@@ -159,7 +164,8 @@ public final class Keyring {
     }
 
     /**
-     * Calls {@link #reloadInBackground} if the poll interval has passed. A file is polled more often than a service.
+     * Calls {@link #reloadInBackground} if the poll interval has passed. A key file is polled more often than a key
+     * service.
      */
     public void poll() {
         long interval = source instanceof KeyFile ? FILE_POLL_NANOS : SERVICE_POLL_NANOS;
@@ -169,10 +175,12 @@ public final class Keyring {
     }
 
     /**
-     * Reloads the key for new files, and checks that a restart would get every key that the files need. It blocks for
-     * as long as the application's code does.
-     * @throws StorageException if the key for new files is not supplied. A missing old key is only reported by {@link
-     *     #status}, because its copy in memory can still finish the rotation
+     * Reloads the key for new files, and checks that every key that the files need would be available after a restart.
+     * This method blocks until the application's {@link StorageKeys} methods return.
+     *
+     * @throws StorageException if the key for new files is not supplied. A missing old key causes no exception and is
+     *     only reported by {@link #status}, because the key rotation can still be completed with the cached copy of
+     *     that key
      */
     public void reload() throws StorageException {
         StorageKeys keys = source;
@@ -201,7 +209,10 @@ public final class Keyring {
         }
     }
 
-    /** Ignores a key that was never supplied. It belongs to a discarded snapshot, which is not read at startup. */
+    /**
+     * Checks that a key is still supplied. A key that was never supplied is ignored, because such a key belongs to a
+     * discarded snapshot, which is not read at startup.
+     */
     private void checkSupplied(StorageKeys keys, String id) throws StorageException {
         SecretKey before = known.get(id);
         if (before == null || id.equals(current)) {
@@ -221,7 +232,10 @@ public final class Keyring {
         return files;
     }
 
-    /** {@return whether any part of a file is not under the current key} The file is named as in {@link FileKeys}. */
+    /**
+     * {@return whether any part of a file was not written with the current key} The file name must be the name under
+     * which {@link FileKeys} records the file.
+     */
     public boolean isOutdated(String file) {
         return files.usesOtherKey(file, current);
     }
@@ -261,8 +275,8 @@ public final class Keyring {
     }
 
     /**
-     * {@return whether this run may write records to a segment} It may if the segment is not encrypted, or if this run
-     * created it.
+     * {@return whether this run may write records to a segment} Writing is allowed if the segment is not encrypted, or
+     * if this run created the segment.
      */
     public boolean mayWriteTo(SegmentKeys keys) {
         Encryption own = keys.own();
@@ -270,7 +284,8 @@ public final class Keyring {
     }
 
     /**
-     * {@return whether a start may continue in a segment} It may not if new files are encrypted and the segment is not.
+     * {@return whether the storage may keep appending to an existing segment after a restart} This is not allowed if
+     * new files must be encrypted but the segment is unencrypted.
      */
     public boolean mayContinueIn(SegmentKeys keys) {
         return mayWriteTo(keys) && (current == null || keys.own() != null);
@@ -278,6 +293,7 @@ public final class Keyring {
 
     /**
      * Checks that a file can be decrypted.
+     *
      * @throws StorageException if the key is missing or wrong
      */
     public void check(Encryption how, String file) throws StorageException {
@@ -329,7 +345,8 @@ public final class Keyring {
 
     /**
      * {@return the key of a file}
-     * @throws StorageException if the key that it is derived from is missing or wrong
+     *
+     * @throws StorageException if the application's key, from which the file's key is derived, is missing or wrong
      */
     public SecretKey ofFile(Encryption how) throws StorageException {
         check(how, path);
@@ -340,7 +357,10 @@ public final class Keyring {
         return new SecretKeySpec(derived(key, how.salt().toArray(), FOR_CONTENT), "AES");
     }
 
-    /** An interrupt flag that the application's code has left set would close the next file that is used. */
+    /**
+     * Clears the thread's interrupt flag if the application's code has set it. Otherwise the next file operation on
+     * this thread would close the file.
+     */
     private static void clearInterruptUnless(boolean wasInterrupted) {
         if (!wasInterrupted) {
             Thread.interrupted();

@@ -7,9 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The encryption parameters of a segment's records. Usually all records have the same parameters. But when recovery
- * copies the tail of the previous segment ({@link TailCopy}), the copied records keep their encryption, and the records
- * after them get a new key.
+ * The encryption parameters of a segment's records. Usually all records have the same parameters. However, recovery may
+ * copy the last records of the previous segment into this segment ({@link TailCopy}). The copied records then keep
+ * their encryption, and the records after them get a new key.
+ *
  * @param copiedUpTo the file offset at which the copied records end; 0 if none were copied
  * @param copied the parameters of the copied records; null if they are not encrypted
  * @param own the parameters of the other records; null if they are not encrypted
@@ -27,9 +28,13 @@ public record SegmentKeys(
         return own == null ? NONE : new SegmentKeys(0, null, own);
     }
 
-    /** {@return the parameters of a segment that has a copy of an offset range of another one at {@code start}} */
+    /**
+     * {@return the parameters of a segment that begins with copied records} The records lie between the offsets {@code
+     * from} and {@code to} in the other segment, and are copied to the offset {@code start}.
+     */
     public static SegmentKeys afterCopyOf(SegmentKeys other, long from, long to, int start, @Nullable Encryption own) {
-        // The range has one key, because a sync mark covers the records that the other segment has copied.
+        // All records in the range have the same key. Any records that were copied into the other segment are already
+        // marked as durable, so they are not part of the range.
         Encryption copied = to > from ? other.at(from) : null;
         boolean alike = to == from || (copied == null && own == null);
         return alike ? of(own) : new SegmentKeys((int) (start + to - from), copied, own);

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes obsolete files in the background. Each file is truncated in steps before it is deleted. A file system that
- * frees tens of megabytes at once delays the journal's fsyncs for longer than any other disk activity does. Deleting
- * gigabytes may therefore take seconds, and no caller may wait for it.
+ * Deletes obsolete files in the background. Each file is truncated in steps before it is deleted, because freeing tens
+ * of megabytes at once delays the journal's fsyncs for longer than any other disk activity does. With these steps,
+ * deleting gigabytes may take seconds, so callers must not wait for a deletion.
  */
 public final class BackgroundDeleter {
     /** The maximum number of bytes that one step truncates. */
@@ -27,7 +27,7 @@ public final class BackgroundDeleter {
     private final Consumer<String> onGone;
     private volatile boolean closing;
 
-    /** Creates a remover that passes to {@code onGone} the name of each file that was deleted or recycled. */
+    /** Creates a deleter. After a file has been deleted or recycled, its name is passed to {@code onGone}. */
     public BackgroundDeleter(Disk disk, Executor background, Consumer<String> onGone) {
         this.onGone = onGone;
         this.disk = disk;
@@ -35,8 +35,8 @@ public final class BackgroundDeleter {
     }
 
     /**
-     * Deletes files. A crash or {@link #close} may leave any prefix of a file under its name, from the entire file to
-     * its first sixteenth. The next start must be able to recognize such remains as obsolete.
+     * Deletes files. After a crash or {@link #close}, a file may still exist, either whole or truncated to as little as
+     * its first sixteenth. At the next start, the storage must be able to recognize such a file as obsolete.
      */
     public void remove(List<String> names) {
         background.execute(() -> {
@@ -49,8 +49,10 @@ public final class BackgroundDeleter {
     }
 
     /**
-     * Deletes files whose names are already durable.
-     * @param names the files, which the next start must recognize as obsolete even if they are truncated
+     * Deletes files whose current names are already durable, so the directory need not be fsynced first.
+     *
+     * @param names the files. At the next start, the storage must be able to recognize them as obsolete, even if they
+     *     are truncated
      * @param takenOver called for each file; returns true if it has renamed the file for reuse
      */
     public void remove(List<String> names, Predicate<String> takenOver) {

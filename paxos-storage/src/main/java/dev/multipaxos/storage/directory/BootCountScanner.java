@@ -12,8 +12,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Finds the highest boot count in the journal. Every batch records the boot count of the run that wrote it, and every
- * run starts with a batch, so a stale copy of the manifest cannot lower the boot count.
+ * Finds the highest boot count in the journal. The boot count numbers the runs of the storage: it increases at every
+ * start. Every run begins by writing a batch, and every batch records the boot count of its run. The journal therefore
+ * holds the latest count even if the manifest, which also stores the count, is a stale copy.
  */
 final class BootCountScanner {
     private static final long NO_BATCH = -1;
@@ -29,8 +30,8 @@ final class BootCountScanner {
     }
 
     /**
-     * Scans the batch headers, starting with the last segment, until a segment has one. {@link JournalRecovery}
-     * verifies the records between the headers.
+     * Scans the segments from last to first, and stops at the first segment that contains a batch header. Only the
+     * batch headers are examined. {@link JournalRecovery} verifies the records between the headers.
      *
      * @param segments the ids of the segments, in order
      * @return the boot count of the last run; 0 if it is unknown

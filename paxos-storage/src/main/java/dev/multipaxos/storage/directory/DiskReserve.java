@@ -15,12 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code RESERVE}, whose zeros hold disk space that no other program can take. On a full disk it is renamed to
- * become the next segment, and it is shortened whenever the replacement of a small file would not fit.
+ * The file {@code RESERVE}, which is filled with zeros to occupy disk space so that no other program can take that
+ * space. On a full disk, the file is renamed and becomes the next segment. The file is also shortened whenever there is
+ * not enough free space to replace a small metadata file.
  *
  * <p>A full-size reserve has the size of a segment plus {@link #SMALL_BYTES}. Writing that much would delay startup, so
- * startup creates a minimal reserve, and {@link SegmentPreallocator} extends it to full size when the journal grows.
- * Thread-safe.
+ * only a minimal reserve is created at startup. {@link SegmentPreallocator} extends the reserve to full size when the
+ * journal grows. Thread-safe.
  */
 public final class DiskReserve implements SpareSpace {
     public static final String FILE = "RESERVE";
@@ -28,12 +29,15 @@ public final class DiskReserve implements SpareSpace {
     /** The space needed to replace the small metadata files, with a margin. */
     static final int SMALL_BYTES = 64 * 1024;
 
-    /** A minimal reserve can become a segment of this size, unless segments are smaller. */
+    /** A minimal reserve can become a segment of this size, or of the configured segment size if that is smaller. */
     static final int MINIMAL_SEGMENT_BYTES = 1024 * 1024;
 
     private static final int PAGE_BYTES = SegmentHeader.COPY_BYTES;
 
-    /** After a failure {@link #ensureMinimum} skips this many calls, because a quota can make every attempt fail. */
+    /**
+     * After a failed attempt, this many calls to {@link #ensureMinimum} return without trying again, because a disk
+     * quota can make every attempt fail.
+     */
     private static final int SKIPS_AFTER_FAILURE = 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskReserve.class);
@@ -50,7 +54,10 @@ public final class DiskReserve implements SpareSpace {
         this.wholeBytes = segmentBytes + SMALL_BYTES;
     }
 
-    /** Adopts the file of an earlier process, unless it is too large or does not consist of whole pages. */
+    /**
+     * Reuses the reserve file that an earlier process left. The file is deleted instead if it is too large or does not
+     * consist of whole pages.
+     */
     synchronized void open() throws IOException {
         size = 0;
         if (!disk.list().contains(FILE)) {
@@ -81,7 +88,10 @@ public final class DiskReserve implements SpareSpace {
         return Math.min(segmentBytes, MINIMAL_SEGMENT_BYTES);
     }
 
-    /** Replaces a reserve below the minimum by a minimal one, or by as much as fits. A failure is only logged. */
+    /**
+     * Enlarges the reserve to its minimum size if it is smaller. If the disk lacks the space, the reserve is made as
+     * large as the space allows. A failure is only logged.
+     */
     public void ensureMinimum() {
         int minimum = minimalSegmentBytes() + SMALL_BYTES;
         if (size >= minimum) {
@@ -106,6 +116,7 @@ public final class DiskReserve implements SpareSpace {
 
     /**
      * Extends the reserve to its full size.
+     *
      * @param cancelled checked between two writes; returns true to abort
      */
     synchronized void make(BooleanSupplier cancelled) throws IOException {
@@ -115,7 +126,8 @@ public final class DiskReserve implements SpareSpace {
     }
 
     /**
-     * Writes a new file and renames it, because a crash while extending the old file could leave non-zero bytes in it.
+     * Replaces the reserve by writing and renaming a new file. The old file is not extended in place, because a crash
+     * could then leave non-zero bytes in the reserve.
      */
     private void replace(long bytes, BooleanSupplier cancelled) throws IOException {
         String temporary = FILE + RedundantFile.TEMPORARY;
@@ -143,9 +155,11 @@ public final class DiskReserve implements SpareSpace {
 
     /**
      * Turns the reserve into a segment, and releases the space for the manifest that will list that segment.
+     *
      * @param name the name of the segment
      * @param bytesMin the minimum size of the segment
-     * @return the segment's file, all zeros and perhaps smaller than other segments; null if the reserve is too small
+     * @return the segment's file, or null if the reserve is too small. The file contains only zeros, and may be smaller
+     *     than other segments
      */
     synchronized @Nullable DiskFile become(String name, int bytesMin) throws IOException {
         long bytes = Math.min(segmentBytes, size - lackingBytes(manifestBytes()));
@@ -170,8 +184,9 @@ public final class DiskReserve implements SpareSpace {
     }
 
     /**
-     * Runs the write of a small file, with space from the reserve if the disk is full. Another program can take the
-     * released space first. Then the write is retried with twice as much, until the reserve is used up.
+     * Writes a small file. If the disk is full, space is first released from the reserve. Another program may take the
+     * released space before the write does. In that case, twice as much space is released and the write is retried,
+     * until the reserve is used up.
      *
      * @param write must be safe to repeat after a failure
      */
@@ -191,8 +206,8 @@ public final class DiskReserve implements SpareSpace {
     }
 
     /**
-     * Releases space for a file. It takes the lock only on a full disk, because {@link #make} holds the lock for a long
-     * time.
+     * Releases space from the reserve for a file. This method takes the lock only if the disk is full, because {@link
+     * #make} holds the lock for a long time.
      */
     private void releaseSpace(long bytes) throws IOException {
         if (exists() && usableBytes() < Math.max(SMALL_BYTES, bytes + PAGE_BYTES)) {
@@ -203,7 +218,10 @@ public final class DiskReserve implements SpareSpace {
         }
     }
 
-    /** {@return how much space is missing for a small file, which may grow by a page; in whole pages} */
+    /**
+     * {@return how many more bytes must be free to write a small file} The result allows for the file to grow by one
+     * page, and counts only whole pages as free.
+     */
     private long lackingBytes(long fileBytes) {
         return fileBytes == 0 ? 0 : Math.max(0, fileBytes + PAGE_BYTES - wholePages(usableBytes()));
     }
@@ -212,7 +230,7 @@ public final class DiskReserve implements SpareSpace {
         try {
             return disk.usableBytes();
         } catch (IOException e) {
-            LOG.debug("{}: the free space is unknown", disk.describe(""), e); // SpaceGauge warns about that once.
+            LOG.debug("{}: the free space is unknown", disk.describe(""), e); // SpaceGauge logs one warning for this.
             return Long.MAX_VALUE;
         }
     }

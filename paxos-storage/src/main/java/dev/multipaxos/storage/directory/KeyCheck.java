@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks at startup, before any file is modified, that all keys that the files need are available. A missing or wrong
- * key must not be mistaken for corruption later, because the node would then try to repair the file.
+ * Checks at startup, before any file is modified, that the encryption key of every file is available. Without this
+ * check, a missing or wrong key could later be mistaken for corruption, and the node would try to repair the file.
  */
 final class KeyCheck {
     private static final Logger LOG = LoggerFactory.getLogger(KeyCheck.class);
@@ -33,6 +33,7 @@ final class KeyCheck {
 
     /**
      * Checks the headers of all files.
+     *
      * @param segments the files of the journal
      * @param others the other files in the directory
      * @param cluster the cluster id
@@ -42,7 +43,7 @@ final class KeyCheck {
         for (String name : segments) {
             try (DiskFile file = disk.open(name, false)) {
                 SegmentHeader header = SegmentHeader.read(file, disk.describe(name));
-                if (header != null) { // Otherwise recovery reports the corrupt header.
+                if (header != null) { // A null header is corrupt, and recovery reports it.
                     checkEncrypted(!header.keys().hasClearText(), name);
                     for (Encryption how : header.keys().all()) {
                         check(how, name);

@@ -22,19 +22,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Preallocates the next segment at its full size, so that an fsync need not update the file size. A spare segment is a
- * recycled file that was trimmed or, if there is none, a new file filled with zeros. Spares are prepared in the
- * background, and the storage thread takes them. This class also extends the {@link DiskReserve} to full size. If a
- * spare or the reserve cannot be created, the disk is reported as full, long before the active segment fills up.
+ * Preallocates the next segment at its full size, so that an fsync need not update the file size. A preallocated
+ * segment is called a spare. If the file of a trimmed segment is available, that file is recycled as a spare. Otherwise
+ * a new file is filled with zeros. Spares are prepared in the background, and the storage thread takes them. This class
+ * also extends the {@link DiskReserve} to full size. If a spare or the reserve cannot be created, the disk is reported
+ * as full, long before the active segment fills up.
  */
 public final class SegmentPreallocator {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
 
-    /** The maximum number of retries that are skipped while free space has not increased. */
+    /** The maximum number of calls to {@link #retry} that are skipped while free space has not increased. */
     private static final int RETRIES_SKIPPED_MAX = 16;
 
     /**
-     * The maximum number of spares: the two segments that a trim usually frees, plus the spare that was already ready.
+     * The maximum number of spares. A trim usually frees two segments, and one spare may already exist at that time.
      */
     private static final int READY_MAX = 3;
 
@@ -50,7 +51,8 @@ public final class SegmentPreallocator {
     // The following fields are guarded by this.
     private boolean asked; // Whether a preallocation was scheduled and has not started yet.
     private boolean making;
-    private boolean failed; // Whether the last attempt failed. This avoids filling the disk repeatedly.
+    // Whether the last attempt failed. If so, attempts pause, so as not to fill the disk repeatedly.
+    private boolean failed;
     private long usableAtLastAttempt; // The free space at the last attempt.
     private int retriesSkipped; // The number of retries skipped since the last attempt.
     private final Deque<Spare> ready = new ArrayDeque<>();
@@ -76,9 +78,10 @@ public final class SegmentPreallocator {
 
     /**
      * A file that may become a segment.
+     *
      * @param segment the id that the segment will have
-     * @param bytes the file's size, which is durable
-     * @param usedBefore whether the file is a recycled segment; otherwise it is durably filled with zeros
+     * @param bytes the size of the file; this size has already been made durable
+     * @param usedBefore true if the file is a recycled segment; false if it has been filled with zeros and fsynced
      * @param file the open file
      */
     public record Spare(long segment, int bytes, boolean usedBefore, DiskFile file) {
@@ -100,14 +103,17 @@ public final class SegmentPreallocator {
     }
 
     /**
-     * {@return whether the reserve must be extended, because the tail of a journal of this length may be too large for
-     * recovery to copy into a minimal reserve}
+     * {@return whether the reserve must be extended to its full size} Recovery may have to copy the journal's tail into
+     * the reserve. Once the journal is long, its tail may not fit into a minimal reserve.
      */
     public boolean needsWholeReserve(long journalBytes) {
         return journalBytes > DiskReserve.MINIMAL_SEGMENT_BYTES / 2 && !diskReserve.isWhole();
     }
 
-    /** {@return the size of the segments that are ready or would fit on the disk, without the reserve} */
+    /**
+     * {@return the total size of the spares and of the further segments that would fit on the disk} The reserve is not
+     * counted.
+     */
     public synchronized long availableBytes() {
         long usable = Math.min(gauge.space().usableBytes(), Long.MAX_VALUE / 2);
         return (ready.size() + Math.max(0, usable - DiskReserve.SMALL_BYTES) / bytes) * bytes;
@@ -118,8 +124,9 @@ public final class SegmentPreallocator {
     }
 
     /**
-     * Retries a failed preallocation if free space has increased. It also retries periodically if it has not, because
-     * the file system's reported free space does not reflect every limit. Called about once a second.
+     * Retries a failed preallocation if free space has increased. If free space has not increased, the preallocation is
+     * still retried periodically, because the free space that the file system reports does not reflect every limit.
+     * Called about once a second.
      */
     public void retry() {
         deleteSurplus();
@@ -143,7 +150,7 @@ public final class SegmentPreallocator {
         boolean wanted;
         synchronized (this) {
             if (!asked) {
-                return; // The storage thread has already needed a segment, and cancelled the request.
+                return; // The storage thread needed a segment before this task started, and cancelled the task.
             }
             asked = false;
             wanted = ready.isEmpty();
@@ -161,7 +168,8 @@ public final class SegmentPreallocator {
                 spare = create(segment, bytes);
             }
         } catch (IOException e) {
-            // The storage thread retries when it needs the segment, and fails permanently if it must.
+            // The storage thread tries again when it needs the segment. If it gets no segment then, the storage fails
+            // permanently.
             LOG.warn("{}: the next segment could not be preallocated", disk.describe(Segment.name(segment)), e);
         } finally {
             boolean another;
@@ -195,7 +203,7 @@ public final class SegmentPreallocator {
     private void makeReserve() {
         boolean done = diskReserve.isWhole();
         try {
-            if (!done && hasSpaceFor(bytes + DiskReserve.SMALL_BYTES)) { // The small files need space in the meantime.
+            if (!done && hasSpaceFor(bytes + DiskReserve.SMALL_BYTES)) { // Metadata files need space meanwhile.
                 diskReserve.make(() -> closing);
                 done = true;
             }
@@ -220,7 +228,8 @@ public final class SegmentPreallocator {
     }
 
     /**
-     * Returns a file of at least the given size: a spare that is ready or being prepared, or else a newly created file.
+     * Returns a file of at least the given size. This is a spare if a suitable spare is ready or being prepared.
+     * Otherwise a new file is created.
      */
     public Spare take(int bytesMin) throws IOException {
         Spare spare;
@@ -265,10 +274,13 @@ public final class SegmentPreallocator {
         } else if (full != null) {
             throw full;
         }
-        return create(segment, size); // This uses the last free bytes, or fails with the cause.
+        return create(segment, size); // This either uses the last free bytes or throws the file system's error.
     }
 
-    /** Returns whether a file of this size leaves space for the small files, according to the file system. */
+    /**
+     * Returns whether a file of this size would leave enough space for the small metadata files. The answer is based on
+     * the free space that the file system reports.
+     */
     private boolean hasSpaceFor(int size) {
         gauge.measure();
         return gauge.space().usableBytes() - DiskReserve.SMALL_BYTES >= size;
@@ -294,10 +306,12 @@ public final class SegmentPreallocator {
     }
 
     /**
-     * Recycles the file of a trimmed segment, unless there are enough spares or disk space is low. Its old content
-     * cannot be mistaken for records of another segment ({@link ChainedCrc}). All fsyncs of the file must have
-     * succeeded, in this process: after a failed fsync, new writes to the same offsets may not reach the disk.
-     * @param trimmed the file's name, which the durable manifest no longer lists
+     * Recycles the file of a trimmed segment, unless there are enough spares or disk space is low. The file's old
+     * content cannot be mistaken for records of the new segment ({@link ChainedCrc}). The file must have been written
+     * by this process, and all of its fsyncs must have succeeded. After a failed fsync, new writes to the same offsets
+     * might not reach the disk.
+     *
+     * @param trimmed the name of the file. The manifest on disk must no longer list this file
      * @return false if the file still exists under that name and must be deleted
      */
     public boolean recycle(String trimmed) {

@@ -13,8 +13,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the free space of the disk. Below {@code warnBytes} the level is {@link Level#LOW}. Below {@code stopBytes},
- * or if the next segment cannot be created, it is {@link Level#FULL}. The disk stays full until free space is halfway
- * back to {@code warnBytes}, so that creating one segment cannot cause repeated leader changes. Thread-safe.
+ * or if the next segment cannot be created, the level is {@link Level#FULL}. These two thresholds are called
+ * watermarks. The level stays full until free space has risen halfway from {@code stopBytes} to {@code warnBytes}. A
+ * node with a full disk does not lead, so without this margin, creating one segment could make the disk full again and
+ * cause repeated leader changes. Thread-safe.
  */
 public final class SpaceGauge {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceGauge.class);
@@ -26,15 +28,15 @@ public final class SpaceGauge {
     private static final int STOP_SEGMENTS = 4;
 
     /**
-     * On a smaller volume, both watermarks are capped at the volume size divided by this number. The stop watermark is
-     * still at least one segment, and the warning watermark at least 1.5 times the stop watermark.
+     * On a smaller volume, both watermarks are capped at the volume size divided by this number. Despite this cap, the
+     * stop watermark is at least one segment, and the warning watermark is at least 1.5 times the stop watermark.
      */
     private static final int VOLUME_PART = 5;
 
     /**
-     * The minimum volume size in segments: the active one, the previous one until a snapshot covers it, the next one,
-     * the reserve, one that must stay free, and one for snapshots and small files. A smaller volume could not accept
-     * values for long.
+     * The minimum volume size, in segments. Three are needed for the journal: the active segment, the next segment, and
+     * the previous segment, which is kept until a snapshot covers it. Of the other three, one is the reserve, one must
+     * stay free, and one is for snapshots and small files. A smaller volume could not accept values for long.
      */
     private static final int VOLUME_SEGMENTS_MIN = 6;
 
@@ -51,8 +53,10 @@ public final class SpaceGauge {
     /**
      * Creates a gauge for a disk.
      *
-     * @param warnBytes the free space below which the disk is low; 0 derives it from the volume size
-     * @param stopBytes the free space below which the disk is full; 0 derives it from the volume size
+     * @param warnBytes disk space counts as low if fewer bytes than this are free; if 0, the threshold is derived from
+     *     the volume size
+     * @param stopBytes the disk counts as full if fewer bytes than this are free; if 0, the threshold is derived from
+     *     the volume size
      */
     public SpaceGauge(Disk disk, long warnBytes, long stopBytes) {
         this.disk = disk;
@@ -67,10 +71,11 @@ public final class SpaceGauge {
     }
 
     /**
-     * Sets the size of new segments. Unless the watermarks were configured, they are derived from it and the volume
-     * size.
+     * Sets the size of new segments. Unless the watermarks were configured, they are derived from the segment size and
+     * the volume size.
      *
-     * @param used whether the directory already holds a storage, which is opened regardless of the volume size
+     * @param used whether the directory has already been formatted. A formatted directory is opened even if the volume
+     *     is too small
      * @throws IOException if the volume is too small for segments of this size
      */
     public synchronized void setSegmentBytes(int bytes, boolean used) throws IOException {
@@ -113,15 +118,16 @@ public final class SpaceGauge {
     }
 
     /**
-     * Returns whether the watermarks leave so little space that another writer could use it up unnoticed. In that case
-     * the next segment and the reserve must not be created late.
+     * Returns whether the watermarks are so low that another program could use up the remaining space unnoticed. In
+     * that case, the next segment and the reserve must be created early.
      */
     public synchronized boolean isSmallVolume() {
         return !hasConfiguredWatermarks && stopBytes < (long) STOP_SEGMENTS * segmentBytes;
     }
 
     /**
-     * Measures free space. On failure the last value is kept, and only a failed segment creation reveals a full disk.
+     * Measures free space. If the measurement fails, the previous value is kept. A full disk is then detected only when
+     * a segment cannot be created.
      */
     public synchronized void measure() {
         long usable = space.usableBytes();

@@ -31,14 +31,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the metadata files of a directory: the identity, which names its owner, and the manifest, which lists its
- * segments.
+ * Manages the two metadata files of a data directory. The identity file records which node owns the directory, and the
+ * manifest lists the segments of the journal.
  *
- * <p><b>Formatting</b> writes the first segment, then the manifest, then the identity. Each is durable before the next
- * is written. As long as the identity does not exist, the node has made no promise, so formatting can start again. A
- * directory that has no identity but shows signs of use is not new: it has lost its identity.
+ * <p><b>Formatting</b> writes the first segment, then the manifest, then the identity. Each file is made durable before
+ * the next file is written. As long as the identity file does not exist, the node has made no promise, so an
+ * interrupted formatting can safely start again. However, if a directory has no identity file but shows signs of use,
+ * the file has been lost, and the directory is not formatted again.
  *
- * <p><b>Opening</b> validates the directory before it modifies any file.
+ * <p><b>Opening</b> validates the directory before any file is modified.
  */
 public final class StorageDirectory {
     /** The error text for a segment for which {@link #isOmitted} is true. */
@@ -95,7 +96,7 @@ public final class StorageDirectory {
         return nonZero(random);
     }
 
-    /** {@return the size of a new segment, unless its content needs more} */
+    /** {@return the normal size of a new segment} A segment is larger if its content needs more space. */
     int segmentBytes() {
         return segmentBytes;
     }
@@ -126,8 +127,9 @@ public final class StorageDirectory {
                 .toList();
         new KeyCheck(disk, keyring).run(journal, names, found.cluster());
         if (trimUnfinished || !names.containsAll(listed.names())) {
-            // The previous process may have stopped before its last manifest was durable. If a power loss restored the
-            // older manifest, that would not match the segments that are deleted or renamed below.
+            // The previous process may have stopped before its last manifest was durable. Segments are deleted or
+            // renamed below, so if a power loss then restored the older manifest, that manifest would no longer match
+            // the files.
             disk.syncDirectory();
         }
         finishCopies(names, listed);
@@ -153,7 +155,7 @@ public final class StorageDirectory {
         return IdentityFile.decode(identity);
     }
 
-    /** Durably replaces the founding record. */
+    /** Durably replaces the founding record (the bootstrap configuration). */
     public void foundAnew(Bytes foundingRecord) throws IOException {
         IdentityFile before = owner();
         IdentityFile next = new IdentityFile(
@@ -185,7 +187,10 @@ public final class StorageDirectory {
         manifest = next;
     }
 
-    /** Checks that a directory without an identity holds only the remains of an interrupted formatting. */
+    /**
+     * Checks that a directory without an identity file has never been used. It may hold only the files that an
+     * interrupted formatting left.
+     */
     private void checkUnused(List<String> names) throws IOException {
         String path = disk.describe(IdentityFile.FILE);
         for (String name : names) {
@@ -258,7 +263,9 @@ public final class StorageDirectory {
         }
     }
 
-    /** {@return whether the directory may still hold a segment that the manifest has trimmed} */
+    /**
+     * {@return whether the directory may still hold the file of a trimmed segment, which the manifest no longer lists}
+     */
     private boolean checkSegments(List<String> names, Manifest listed, IdentityFile found) throws IOException {
         Set<String> there = new HashSet<>(names);
         Set<String> expected = listed.names();
@@ -278,7 +285,7 @@ public final class StorageDirectory {
                         header.logicalStart() <= listed.start() && there.contains(Segment.name(header.segment())));
     }
 
-    /** {@return whether a file that the manifest does not list is a segment that it should list} */
+    /** {@return whether an unlisted file is a segment that the manifest should list} */
     public static boolean isOmitted(Disk disk, String name, Set<String> names, Manifest listed, IdentityFile found)
             throws IOException {
         return isOmitted(disk, name, names, listed, found, header -> {});
@@ -295,7 +302,10 @@ public final class StorageDirectory {
         return Segment.isName(name) && hasRecords(disk, name, headers) && !isTrimmed(disk, name, names, listed, found);
     }
 
-    /** Gives copied segments their final names. A copy that the manifest already lists is complete. */
+    /**
+     * Gives their final names to the segments that {@link TailCopy} wrote under temporary names. If the manifest
+     * already lists such a segment, the segment is complete.
+     */
     private void finishCopies(List<String> names, Manifest listed) throws IOException {
         for (String name : listed.names()) {
             if (!names.contains(name)) {
@@ -305,7 +315,10 @@ public final class StorageDirectory {
         }
     }
 
-    /** Returns whether a file is a trimmed segment: it belongs to this storage and precedes all listed segments. */
+    /**
+     * Returns whether a file is a trimmed segment: it belongs to this directory's journal and precedes all listed
+     * segments.
+     */
     private static boolean isTrimmed(Disk disk, String name, Set<String> names, Manifest listed, IdentityFile found)
             throws IOException {
         SegmentHeader header = header(disk, name);
@@ -316,8 +329,8 @@ public final class StorageDirectory {
     }
 
     /**
-     * Returns whether a segment is an empty predecessor of the first listed segment. A segment that was sealed without
-     * any valid record starts at the same position as its successor.
+     * Returns whether a segment is an empty predecessor of the first listed segment. If a segment ended without any
+     * valid record, it starts at the same journal position as its successor.
      */
     private static boolean isEmptyBefore(Disk disk, SegmentHeader header, Manifest listed, Set<String> names)
             throws IOException {
@@ -349,6 +362,7 @@ public final class StorageDirectory {
 
     /**
      * Deletes an obsolete file. If that fails, the next start tries again.
+     *
      * @return whether the file no longer exists
      */
     static boolean deleteIfPossible(Disk disk, String name) {
@@ -368,7 +382,9 @@ public final class StorageDirectory {
         return hasRecords(disk, name, header -> {});
     }
 
-    /** Also passes the segment's header to {@code headers}, if it has one. */
+    /**
+     * Returns whether a segment holds records. If the segment has a header, the header is passed to {@code headers}.
+     */
     private static boolean hasRecords(Disk disk, String name, Consumer<SegmentHeader> headers) throws IOException {
         try (DiskFile file = disk.open(name, false)) {
             long size = file.size();

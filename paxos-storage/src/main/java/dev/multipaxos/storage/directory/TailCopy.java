@@ -14,14 +14,16 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Moves the tail of the journal, which no sync mark covers, to a new segment. After a failed fsync, the operating
- * system may treat pages as written although they are not. Neither another fsync nor rewriting the same bytes in place
- * repairs that (docs/internals/storage.md, "Recovery at startup"). Only writing to a new file is reliable.
+ * Moves the tail of the journal to a new segment during recovery. The tail is the data after the last sync mark, which
+ * is a stored journal position below which all data is known to be durable. The tail is moved because, after a failed
+ * fsync, the operating system may treat pages as written although they are not on disk. Such pages are not repaired by
+ * another fsync, nor by rewriting the same bytes in place (docs/internals/storage.md, "Recovery at startup"). Only
+ * writing to a new file is reliable.
  *
- * <p>The old segment ends where its sync marks end, and the data after that is never read again. The new segment
- * continues from there, with the same journal positions, batch numbers and marks. Only the CRCs differ, because they
- * depend on the location. No location in the journal is therefore ever written twice. Encrypted records are copied
- * unchanged and keep their key ({@link SegmentKeys}).
+ * <p>The old segment then ends at the last sync mark, and its data after that mark is never read again. The new segment
+ * continues from that mark. The copied records keep their journal positions, batch numbers and sync marks. Only their
+ * CRCs differ, because a CRC depends on the record's location. No location in the journal is therefore ever written
+ * twice. Encrypted records are copied unchanged and keep their key ({@link SegmentKeys}).
  *
  * <p>The new file has a temporary name until the manifest lists it. Otherwise a crash could leave a segment that holds
  * records but is not listed, which would indicate a stale manifest.
@@ -55,10 +57,11 @@ public final class TailCopy {
 
     /**
      * Copies complete batches from the end of the last segment.
-     * @param scan a cursor over that segment
-     * @param old that segment
-     * @param from the offset up to which its sync marks reach
-     * @param to the end offset of its last complete batch, which may equal {@code from}
+     *
+     * @param scan a cursor over the last segment
+     * @param old the last segment
+     * @param from the file offset of the last sync mark, where copying begins
+     * @param to the file offset at which the last complete batch ends; may equal {@code from}
      * @param crc the CRC of the last record that stays in the old segment
      * @param firstBatch the number of the first batch to copy
      * @return the new last segment
@@ -70,7 +73,8 @@ public final class TailCopy {
         int needed = SegmentHeader.roundUp(SegmentHeader.BYTES + to - from);
         boolean full = disk.usableBytes() - DiskReserve.SMALL_BYTES < Math.max(directory.segmentBytes(), needed);
         DiskReserve diskReserve = directory.diskReserve();
-        DiskFile reserved = full ? diskReserve.become(name, needed) : null; // cutOff frees nearly as much space again.
+        // cutOff later frees nearly as much space as this takes.
+        DiskFile reserved = full ? diskReserve.become(name, needed) : null;
         Segment copy;
         try (DiskFile file = reserved == null ? disk.create(name) : reserved) {
             int bytes = reserved != null
@@ -154,8 +158,8 @@ public final class TailCopy {
     }
 
     /**
-     * Frees the space after the end of a segment that was sealed early. It truncates at a page boundary, so that no
-     * page that holds records is written again.
+     * Frees the unused space at the end of a segment that was ended before it was full. The file is truncated at a page
+     * boundary, so that no page that holds records is written again.
      */
     public void cutOff(Segment left, long end) throws IOException {
         try (DiskFile file = disk.open(left.name, true)) {

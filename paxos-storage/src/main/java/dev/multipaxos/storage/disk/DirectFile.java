@@ -11,7 +11,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a file with direct I/O, always in whole file system blocks, regardless of the requested range. */
+/**
+ * Reads a file with direct I/O. Whole file system blocks are always read from disk, regardless of the requested range.
+ */
 final class DirectFile implements DiskFile {
     private static final int BYTES = 1024 * 1024;
 
@@ -21,7 +23,7 @@ final class DirectFile implements DiskFile {
     /** The customary block size, used when the file system reports none. */
     private static final int BLOCK_BYTES_DEFAULT = 4096;
 
-    /** File systems that accept the option but may still read from memory. */
+    /** File systems that accept the option for direct I/O but may still read from memory. */
     private static final Set<String> PRETENDING = Set.of("tmpfs", "ramfs", "zfs");
 
     private final FileChannel channel;
@@ -34,7 +36,10 @@ final class DirectFile implements DiskFile {
         this.blocks = ByteBuffer.allocateDirect(BYTES + 2 * block).alignedSlice(block);
     }
 
-    /** Looks the option up by reflection, because it is JDK-specific, causes compiler warnings, and may be missing. */
+    /**
+     * Looks the option up by reflection, because the option is JDK-specific and may be missing, and because a direct
+     * reference causes compiler warnings.
+     */
     private static @Nullable OpenOption direct() {
         try {
             Class<?> options = Class.forName("com.sun.nio.file.ExtendedOpenOption");
@@ -58,13 +63,15 @@ final class DirectFile implements DiskFile {
             }
             block = Math.toIntExact(store.getBlockSize());
         } catch (IOException | UnsupportedOperationException e) {
-            // A chroot has no mount table. If the default size is wrong, the first read fails.
+            // This happens in a chroot, which has no mount table. The default block size is then used; if it is wrong,
+            // the first read fails.
         }
         FileChannel channel;
         try {
             channel = FileChannel.open(path, StandardOpenOption.READ, direct);
         } catch (IOException | UnsupportedOperationException e) {
-            FileChannel.open(path, StandardOpenOption.READ).close(); // This throws if direct I/O was not the cause.
+            // This throws if the failure was not due to direct I/O.
+            FileChannel.open(path, StandardOpenOption.READ).close();
             return null;
         }
         DirectFile file = new DirectFile(channel, block);
@@ -75,7 +82,7 @@ final class DirectFile implements DiskFile {
         return file;
     }
 
-    /** Some file systems open a file for direct I/O and then reject reads. */
+    /** Returns whether a test read fails. Some file systems open a file for direct I/O and then reject reads. */
     private boolean refuses() {
         try {
             read(ByteBuffer.allocate(1), 0);

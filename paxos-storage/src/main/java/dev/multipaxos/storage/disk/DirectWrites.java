@@ -15,15 +15,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes a file with direct I/O, for a caller that syncs every write and mostly writes sequentially ({@code
- * docs/decisions/0048}). The file system accepts only whole pages, so the untouched parts of a write's first and last
- * page are rewritten unchanged, as the page cache would do.
+ * docs/decisions/0048}). With direct I/O, the file system accepts only whole pages. If a write covers only part of its
+ * first or last page, the rest of that page is therefore rewritten unchanged, as the page cache would also do.
  *
  * <p>The file must already have its full size.
  */
 final class DirectWrites implements DiskFile {
     private static final Logger LOG = LoggerFactory.getLogger(DirectWrites.class);
 
-    /** The storage fills every page that it starts, so no page of this size has to be read first. */
+    /**
+     * The page size. When the journal first writes to a page, it writes the whole page, so the page does not have to be
+     * read from disk first.
+     */
     private static final int PAGE_BYTES = 4096;
 
     /** File systems on which buffered reads are known to see direct writes. */
@@ -31,7 +34,7 @@ final class DirectWrites implements DiskFile {
 
     private static final int BYTES_MIN = 64 * 1024;
 
-    /** Longer writes are split into parts, each of which waits for the disk. */
+    /** A write of more bytes than this is split into parts, and each part waits for the disk. */
     private static final int BYTES_MAX = 4 * 1024 * 1024;
 
     private final FileChannel channel;
@@ -50,15 +53,15 @@ final class DirectWrites implements DiskFile {
             FileStore store = Files.getFileStore(directory);
             return COHERENT.contains(store.type()) && PAGE_BYTES % store.getBlockSize() == 0;
         } catch (IOException | UnsupportedOperationException e) {
-            return false; // A chroot has no mount table.
+            return false; // This happens in a chroot, which has no mount table.
         }
     }
 
     /**
      * Opens a file for direct writes.
      *
-     * @param before the file opened previously; if it is closed its buffer is reused, because only the garbage
-     *     collector would free it
+     * @param before the file opened previously. If that file has been closed, its buffer is reused, because the
+     *     buffer's memory would otherwise stay allocated until it is garbage-collected
      * @return the file, or null if it cannot be written with direct I/O
      */
     static @Nullable DirectWrites open(Path path, @Nullable DirectWrites before) {
@@ -71,7 +74,8 @@ final class DirectWrites implements DiskFile {
         try {
             channel = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE, direct);
             DirectWrites file = new DirectWrites(channel, pages);
-            // Some file systems accept the option and then reject I/O. This also checks that the last page is complete.
+            // Make a test read, because some file systems accept the direct option and then reject I/O. The read also
+            // checks that the last page is complete.
             file.known((channel.size() - 1) / PAGE_BYTES * PAGE_BYTES);
             return file;
         } catch (IOException | UnsupportedOperationException e) {
@@ -145,7 +149,7 @@ final class DirectWrites implements DiskFile {
         }
     }
 
-    /** {@return the page at the given offset, which is read from disk unless the last write ended in it} */
+    /** {@return the page at the given offset} The page is read from disk, unless the last write ended in that page. */
     private ByteBuffer known(long at) throws IOException {
         if (lastAt != at) {
             lastAt = -1;
@@ -160,7 +164,7 @@ final class DirectWrites implements DiskFile {
 
     @Override
     public void force(boolean metadata) throws IOException {
-        channel.force(metadata); // The device has its own cache.
+        channel.force(metadata); // Direct I/O still needs an fsync, because the device has its own cache.
     }
 
     @Override

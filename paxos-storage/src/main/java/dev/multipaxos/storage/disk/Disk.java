@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A directory, with exactly the operations that the storage needs. Files are identified by their name in the directory.
  *
- * <p>File content is not durable before {@link DiskFile#force}. Changes to names ({@link #create}, {@link #rename},
- * {@link #delete}) are not durable before {@link #syncDirectory}. The storage assumes no more of any implementation.
+ * <p>File content is not durable until {@link DiskFile#force} is called. Changes to names ({@link #create}, {@link
+ * #rename}, {@link #delete}) are not durable until {@link #syncDirectory} is called. The storage expects no stronger
+ * guarantees from any implementation.
  */
 public interface Disk {
 
@@ -39,6 +40,7 @@ public interface Disk {
 
     /**
      * Opens a file.
+     *
      * @param name the file name
      * @param writable false to open it for reading only
      * @return the file
@@ -48,7 +50,7 @@ public interface Disk {
 
     /**
      * Opens a file for direct reads, which bypass the page cache. After a failed fsync, the cache and the disk may
-     * differ. Data that was written but not synced reaches the disk before it is read.
+     * differ. If data has been written but not synced, a direct read first flushes that data to the disk.
      *
      * @param name the file name
      * @return the read-only file, or null if direct reads are not supported
@@ -61,9 +63,9 @@ public interface Disk {
      * Optimizes a file for a caller that only writes sequentially and syncs every write.
      *
      * @param name the file name
-     * @param open the open file, at its full size, with all earlier writes synced
-     * @return the given file, or a replacement, in which case the given file has been closed
-     * @throws IOException if an I/O error occurs; the given file may then be closed
+     * @param open the open file. It must have its full size, and all earlier writes to it must be synced
+     * @return the given file or a replacement. If a replacement is returned, the given file has been closed
+     * @throws IOException if an I/O error occurs; the given file may then have been closed
      */
     default DiskFile forJournal(String name, DiskFile open) throws IOException {
         return open;
@@ -80,6 +82,7 @@ public interface Disk {
 
     /**
      * Deletes a file.
+     *
      * @param name the file name
      * @throws IOException if an I/O error occurs
      */
@@ -87,12 +90,13 @@ public interface Disk {
 
     /**
      * Makes the names in the directory durable.
+     *
      * @throws IOException if an I/O error occurs
      */
     void syncDirectory() throws IOException;
 
     /**
-     * Locks the directory for this process and this storage.
+     * Locks the directory against other processes, and against other storage instances in this process.
      *
      * @param name the lock file, which is created if missing and never removed
      * @return a handle that releases the lock, or null if the lock is already held
@@ -120,7 +124,7 @@ public interface Disk {
     long usableBytes() throws IOException;
 
     /**
-     * Returns the total size of the file system that holds the directory, including space used by others.
+     * Returns the total size of the file system that holds the directory, including the space that other files use.
      *
      * @return the size in bytes, or {@link Long#MAX_VALUE} if unlimited or unknown
      * @throws IOException if the size cannot be determined

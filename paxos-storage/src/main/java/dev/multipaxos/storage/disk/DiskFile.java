@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * An open file, used by one thread. Another thread that reads the same file opens it again, so that an interrupt of the
- * reader, which closes its channel, cannot close the writer's channel.
+ * An open file, used by one thread. If another thread reads the same file, that thread opens the file separately.
+ * Interrupting a thread closes the channel that it is using, so a shared channel would also be closed for the writer.
  */
 public interface DiskFile extends Closeable {
 
@@ -19,7 +19,7 @@ public interface DiskFile extends Closeable {
     long size() throws IOException;
 
     /**
-     * Reads bytes into a buffer, possibly fewer than it has space for.
+     * Reads bytes into a buffer. The call may return before the buffer is full.
      *
      * @param target the destination buffer
      * @param position the file offset to read from
@@ -29,7 +29,8 @@ public interface DiskFile extends Closeable {
     int read(ByteBuffer target, long position) throws IOException;
 
     /**
-     * Writes the buffers consecutively, possibly only in part. The buffers' positions advance by the bytes written.
+     * Writes the buffers consecutively. The call may write only part of the data. The position of each buffer advances
+     * by the number of bytes written from it.
      *
      * @param sources the buffers
      * @param position the file offset of the first byte
@@ -49,7 +50,8 @@ public interface DiskFile extends Closeable {
     /**
      * Makes all earlier writes durable (fsync).
      *
-     * @param metadata true if all file metadata must be durable too, false if the content and the size suffice
+     * @param metadata true if all file metadata must be durable too, false if only the content and the size must be
+     *     durable
      * @throws IOException if the sync fails; the bytes written since the last sync are then in an unknown state, even
      *     if a later sync succeeds
      */

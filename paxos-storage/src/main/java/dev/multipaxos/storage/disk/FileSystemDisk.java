@@ -23,14 +23,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileSystemDisk implements Disk {
 
-    /** A larger read would make the JDK keep a direct buffer of that size for each thread. */
+    /**
+     * The maximum size of one read into a heap buffer. For each thread, the JDK keeps a direct buffer as large as the
+     * read, so reads must stay small.
+     */
     private static final int PIECE_BYTES = 256 * 1024;
 
     /**
-     * This prefix plus the real path names a system property that is set while this process has a directory locked. An
-     * operating system lock does not exclude the same process, and closing any channel to the lock file releases it, so
-     * a second attempt must not even open the file. A system property is used because two class loaders may have loaded
-     * this class.
+     * While this process has a directory locked, a system property is set. The property's name is this prefix followed
+     * by the directory's real path. The operating system's lock is not enough: it does not exclude the process that
+     * holds it, and it is released when that process closes any channel to the lock file. A second attempt to lock the
+     * directory must therefore not even open the file. A system property is used instead of a static field, because two
+     * class loaders may have loaded this class.
      */
     private static final String LOCKED = "dev.multipaxos.storage.locked:";
 
@@ -136,7 +140,10 @@ public final class FileSystemDisk implements Disk {
         syncDirectory(directory);
     }
 
-    /** Windows (no POSIX attributes) cannot open a directory. Its file systems journal name changes themselves. */
+    /**
+     * Fsyncs a directory, except on Windows, which is recognized by its lack of POSIX attributes. Windows cannot open a
+     * directory, and its file systems record changes to file names in their own journal.
+     */
     private static void syncDirectory(Path path) throws IOException {
         if (path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
@@ -171,8 +178,8 @@ public final class FileSystemDisk implements Disk {
     }
 
     /**
-     * Tries to lock a file and returns true if it was already locked. In that case, or on failure, the caller must no
-     * longer use or close the channel.
+     * Tries to lock a file and returns true if it was already locked. If the file was already locked, or if this method
+     * throws, the caller must not use or close the channel afterwards.
      */
     private static boolean isTaken(FileChannel channel, boolean shared) throws IOException {
         boolean done = false;
@@ -180,8 +187,9 @@ public final class FileSystemDisk implements Disk {
             done = channel.tryLock(0, Long.MAX_VALUE, shared) != null;
             return !done;
         } catch (OverlappingFileLockException e) {
-            // This process holds the lock, although the property is gone or another library version acquired it.
-            // Closing our channel would release that lock.
+            // This process already holds the lock, although the system property is not set. Either the property was
+            // removed, or another version of the library acquired the lock. Closing our channel would release that
+            // lock.
             synchronized (KEPT) {
                 KEPT.add(channel);
             }
@@ -229,7 +237,10 @@ public final class FileSystemDisk implements Disk {
         return bytes(File::getTotalSpace);
     }
 
-    /** Queries by path, because a {@link java.nio.file.FileStore} needs the mount table, which a chroot lacks. */
+    /**
+     * Queries the size through the directory's path, because a {@link java.nio.file.FileStore} needs the mount table,
+     * which a chroot lacks.
+     */
     private long bytes(ToLongFunction<File> which) throws IOException {
         if (directory.getFileSystem() != FileSystems.getDefault()) {
             return Long.MAX_VALUE; // This is an in-memory or archive file system.
@@ -239,7 +250,7 @@ public final class FileSystemDisk implements Disk {
         if (bytes == 0 && file.getTotalSpace() == 0) {
             throw new IOException(directory + ": the file system does not report its size");
         }
-        return bytes < 0 ? Long.MAX_VALUE : bytes; // A negative value has overflowed a long.
+        return bytes < 0 ? Long.MAX_VALUE : bytes; // A negative value means that the size overflowed a long.
     }
 
     @Override

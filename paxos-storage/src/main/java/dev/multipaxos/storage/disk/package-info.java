@@ -1,4 +1,7 @@
-/** The interface between the journal and the operating system, where a simulator can substitute its own disk. */
+/**
+ * The interface between the journal and the operating system. A simulator can implement this interface to substitute
+ * its own disk.
+ */
 @NullMarked
 package dev.multipaxos.storage.disk;
 

@@ -4,8 +4,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A batch's summary of each group in it: the promised ballot at the end of the batch, and the slot range. Instances are
- * reused to avoid garbage.
+ * A summary of a journal batch (the records appended between two syncs), with one entry for each group in the batch. An
+ * entry holds the ballot that the group had promised at the end of the batch, and the range of slots that the group's
+ * records cover. Instances are reused to avoid garbage.
  */
 public final class BatchSummary {
     private int count;
@@ -14,7 +15,8 @@ public final class BatchSummary {
     private long[] promisedRound = new long[8];
     private long[] slotFrom = new long[8];
     private long[] slotTo = new long[8];
-    private int[] table = new int[16]; // An open-addressing table of index + 1, or 0. It is at most half full.
+    // An open-addressing hash table that is at most half full. A cell holds an entry's index + 1, or 0 if it is empty.
+    private int[] table = new int[16];
 
     public int count() {
         return count;
@@ -74,7 +76,7 @@ public final class BatchSummary {
         Arrays.fill(table, 0);
     }
 
-    /** Writes the marks at the buffer's position. */
+    /** Writes the entries at the buffer's position. */
     public void write(ByteBuffer buffer) {
         for (int i = 0; i < count; i++) {
             buffer.putInt(group[i]).putInt(promisedNode[i]).putLong(promisedRound[i]);
@@ -82,7 +84,7 @@ public final class BatchSummary {
         }
     }
 
-    /** Reads back the marks of one batch. */
+    /** Reads the entries of one batch from a buffer. */
     void read(ByteBuffer buffer, int from, int marks) {
         clear();
         for (int i = 0; i < marks; i++) {

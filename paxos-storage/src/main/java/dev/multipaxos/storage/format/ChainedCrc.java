@@ -5,13 +5,13 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * Computes a record's CRC so that it is valid only where the record was written. The CRC is seeded with the cluster,
- * the storage, the segment, the file offset and the CRC of the preceding record. One check thus detects bit rot, a
- * misdirected write, a stale page and a swapped segment.
+ * Computes a CRC that is valid only at the location where the record was written. The CRC is seeded with the cluster
+ * id, the storage id, the segment id, the file offset and the CRC of the preceding record. One check thus detects bit
+ * rot, a misdirected write, a stale page and a swapped segment.
  *
  * <p>A batch header's CRC is computed as if no record preceded it, and the header stores the preceding CRC as a field.
- * The header can therefore be recognised after a corrupt record, which is how recovery distinguishes corruption from a
- * torn tail.
+ * The header can therefore be recognised even if it follows a corrupt record. Recovery uses such later headers to
+ * distinguish corruption from a torn write at the end of the journal.
  *
  * <p>Not thread-safe.
  */
@@ -29,7 +29,7 @@ public final class ChainedCrc {
      * @param segment the id of its segment
      * @param offset its offset in the file
      * @param previous the CRC of the preceding record; 0 for a batch header
-     * @param buffer holds the record; its position and limit are changed
+     * @param buffer holds the record. This method changes the buffer's position and limit
      * @param from the index of the record in the buffer
      * @param length the length of the record
      * @return the CRC of all but the record's last four bytes

@@ -28,7 +28,7 @@ public record CorruptRange(String path, long offset) {
         }
     }
 
-    /** Reports the loss of a batch to a visitor, as described by the batch's group marks. */
+    /** Reports the loss of a batch to a visitor, with one report for each group in the batch's summary. */
     public void reportTo(RecordVisitor visitor, BatchSummary lost) throws StorageException {
         for (int i = 0; i < lost.count(); i++) {
             reportTo(

@@ -3,8 +3,9 @@ package dev.multipaxos.storage.format;
 import java.util.Arrays;
 
 /**
- * The part of {@link SlotIndex} for one group. It holds the slot range in each block, and the records that must be
- * obsolete before each segment can be deleted. Block and segment numbers only increase. Guarded by the index.
+ * The part of {@link SlotIndex} for one group. For each block (about 64 KiB of the journal), it holds the range of the
+ * group's slots in that block. For each segment, it records which of the group's records must be obsolete before the
+ * segment can be deleted. Block and segment numbers only increase. Guarded by the lock of the {@link SlotIndex}.
  */
 final class GroupIndex {
 
@@ -21,7 +22,7 @@ final class GroupIndex {
     private long[] highestSlot = new long[4]; // 0 if the segment holds no slot of the group.
     private long[] slotlessEnd = new long[4]; // The journal position after the last record without slots, or 0.
 
-    private int firstUncopied; // The content of earlier segments has been copied to later ones.
+    private int firstUncopied; // Needed records in the segments before this one have been copied to later segments.
 
     void copiedBefore(int inSegment) {
         firstUncopied = Math.max(firstUncopied, inSegment);
@@ -48,7 +49,7 @@ final class GroupIndex {
     }
 
     /**
-     * Records that a segment holds a record of the group, or may hold a corrupt one.
+     * Records that a segment holds a record of the group, or may hold a corrupt record of the group.
      *
      * @param inSegment the number of the segment
      * @param to the last slot that the record covers; 0 if it covers none
@@ -84,7 +85,7 @@ final class GroupIndex {
     }
 
     /**
-     * Drops the entries before a block that starts a segment.
+     * Drops the entries before the given block, which must be the first block of the given segment.
      *
      * @return whether any entries remain
      */

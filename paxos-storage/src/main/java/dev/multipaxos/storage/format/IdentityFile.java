@@ -12,15 +12,18 @@ import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity of a directory, stored in {@code IDENTITY}. It is written when the directory is formatted. It is
- * rewritten if the cluster is bootstrapped again before this storage has voted, or if the requirements for opening the
- * storage increase.
+ * The identity of a directory, stored in {@code IDENTITY}. The file is written when the directory is formatted. The
+ * file is rewritten if the cluster is bootstrapped again before the node has voted with this directory, or if the
+ * requirements that a process must meet to open the directory increase.
  *
  * @param node the node id
  * @param storageId a random number, not 0
- * @param formattedWith the bootstrap configuration at the time of formatting, which seeds the journal's CRC chain
- * @param replacedFounding the bootstrap configuration that replaced it; null if it never changed
- * @param required the opaque requirements for opening the storage; empty if there are none
+ * @param formattedWith the bootstrap configuration at the time of formatting. The CRCs of the journal's records are
+ *     seeded with a hash of this configuration
+ * @param replacedFounding the bootstrap configuration that replaced {@code formattedWith}; null if the configuration
+ *     never changed
+ * @param required the requirements for opening the directory, as bytes that the storage does not interpret; empty if
+ *     there are none
  */
 public record IdentityFile(
         int node,

@@ -16,15 +16,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The list of the directory's contents, stored in {@code MANIFEST} and always replaced as a unit. Format 1 ends after
- * the segments.
+ * The list of the directory's contents, stored in {@code MANIFEST} and always replaced as a unit. In format 1, the
+ * manifest has no fields after {@code segments}.
+ *
  * @param sequence incremented with each replacement
  * @param storageId the storage id
  * @param bootCount how many times the storage has been opened
  * @param durable a journal position below which all data was durable when the manifest was written
  * @param segments the ids of the segments, in order
  * @param start the journal position at which the first segment starts; the journal before it is trimmed
- * @param trims the trim point of each group that has been trimmed
+ * @param trims for each group that has been trimmed, the point up to which its records are obsolete
  */
 public record Manifest(
         long sequence,

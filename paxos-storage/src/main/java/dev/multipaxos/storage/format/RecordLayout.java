@@ -1,7 +1,8 @@
 package dev.multipaxos.storage.format;
 
 /**
- * The byte offsets of a record's fields. Records are little-endian and 8-byte aligned.
+ * The byte offsets of a record's fields. Records are little-endian and 8-byte aligned. In the layout of a batch header,
+ * the marks are the entries of a {@link BatchSummary}, one for each group.
  *
  * <pre>
  *  0 length u32   4 type u8   5 format u8   6 flags u16   8 batch u64   16 group u32   20 body length u32
@@ -14,7 +15,7 @@ package dev.multipaxos.storage.format;
  */
 public final class RecordLayout {
 
-    /** The maximum size of a record's head and body. */
+    /** The maximum combined size of a record's head and body. */
     public static final int RECORD_BYTES_MAX = 512 * 1024 * 1024;
 
     public static final byte FORMAT_VERSION = 1;
@@ -48,8 +49,8 @@ public final class RecordLayout {
     static final int LENGTH_MIN = 48;
 
     /**
-     * Flags the journal's internal records, whose type is one of those below. For other records the type is the
-     * appended kind.
+     * The flag that identifies the journal's internal records. The type field of an internal record holds one of the
+     * constants below. In all other records, the type field holds the kind that the caller passed to {@code append}.
      */
     public static final short OWN = 1;
 
@@ -74,12 +75,14 @@ public final class RecordLayout {
         }
     }
 
-    /** {@return the on-disk size of a record with this body size, which must be at most 2⁶² to avoid overflow} */
+    /**
+     * {@return the on-disk size of a record with this body size} The body size must be at most 2⁶², to avoid overflow.
+     */
     public static long length(long bodyBytes) {
         return align(BODY + bodyBytes + CRC_BYTES);
     }
 
-    /** {@return the size of a batch header with the given number of marks} */
+    /** {@return the size of a batch header with the given number of group entries (marks)} */
     public static long headerLength(long marks) {
         return align(MARKS + MARK_BYTES * marks + CRC_BYTES);
     }

@@ -17,8 +17,8 @@ public final class Segment {
     public final String name;
 
     /**
-     * Whether this process wrote all records in the segment. In another process an fsync may have failed, leaving pages
-     * in the cache that are marked clean but are not on disk.
+     * Whether this process wrote all records in the segment. If another process wrote some of them, an fsync may have
+     * failed in that process. The page cache may then hold pages that are marked clean but are not on disk.
      */
     public final boolean begunHere;
 

@@ -14,12 +14,13 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of a segment, stored twice: once in each of the first two pages. The rest of each page is zero unless
- * records are encrypted, in which case the page holds the encryption parameters and ends with a second CRC. Versions
- * without encryption support read up to the first CRC and reject the file.
+ * The header of a segment, stored twice: once in each of the first two pages. Each copy ends with a CRC. If the records
+ * are not encrypted, the rest of the page is zero. If they are encrypted, the page also holds the encryption parameters
+ * and ends with a second CRC. Library versions that do not support encryption read only up to the first CRC, and reject
+ * an encrypted file.
  *
  * @param node the node id
- * @param cluster the hash of the founding record
+ * @param cluster the hash of the founding record (the bootstrap configuration)
  * @param storageId the storage id
  * @param segment the random id of the segment
  * @param bytes the size of the file
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param previousEnd the file offset at which the previous segment's records end
  * @param previousCrc the CRC of the previous segment's last record
  * @param firstBatch the number of the first batch
- * @param usedBefore true if the file is recycled, so that stale records instead of zeros follow the last record
+ * @param usedBefore true if the file was recycled from a trimmed segment. The last record is then followed by stale
+ *     records instead of zeros
  * @param keys how the records are encrypted
  */
 public record SegmentHeader(
@@ -64,7 +66,7 @@ public record SegmentHeader(
         return Math.toIntExact((bytes + COPY_BYTES - 1) / COPY_BYTES * COPY_BYTES);
     }
 
-    /** {@return the placeholder header of a recycled file that is waiting to become this segment} */
+    /** {@return the placeholder header for a recycled file that will later become the given segment} */
     public static SegmentHeader waiting(IdentityFile identityFile, long segment, int bytes) {
         long never = Long.MAX_VALUE;
         return new SegmentHeader(
@@ -104,8 +106,8 @@ public record SegmentHeader(
 
     /**
      * Writes and fsyncs the header of an empty or recycled file. A crash leaves either the old or the new header. An
-     * unencrypted header fits in one sector, which a disk writes atomically. For a larger header, one copy must be
-     * durable before the other is written.
+     * unencrypted header fits in one sector, which a disk writes atomically. A header with encryption parameters is
+     * larger, so its first copy must be durable before the second copy is written.
      */
     public void write(DiskFile file) throws IOException {
         ByteBuffer pages = encode();
@@ -148,7 +150,7 @@ public record SegmentHeader(
         }
     }
 
-    /** {@return whether this header belongs to the given storage and segment id} */
+    /** {@return whether this header matches the given directory identity and segment id} */
     public boolean belongsTo(IdentityFile identityFile, long id) {
         return segment == id
                 && storageId == identityFile.storageId()
@@ -156,7 +158,7 @@ public record SegmentHeader(
                 && cluster == identityFile.cluster();
     }
 
-    /** {@return the offset of the first corrupt copy, or -1} */
+    /** {@return the offset of the first corrupt copy of the header, or -1 if both copies are intact} */
     public static int damagedCopy(DiskFile file) throws IOException {
         ReadBuffer readBuffer = new ReadBuffer(file, BYTES);
         if (!readBuffer.holds(0, BYTES) || !isWhole(readBuffer.buffer(), 0)) {

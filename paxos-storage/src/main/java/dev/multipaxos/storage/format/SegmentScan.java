@@ -149,7 +149,7 @@ public final class SegmentScan {
         void promised(int group, long round, int node);
     }
 
-    /** Reads the header's copy of the previous batch's marks. */
+    /** Reads the summary of the previous batch. Each batch header holds a copy of that summary. */
     public void readPreviousMarks(BatchSummary marks) {
         int own = buffer.getInt(at + RecordLayout.GROUPS) * RecordLayout.MARK_BYTES;
         marks.read(buffer, at + RecordLayout.MARKS + own, buffer.getInt(at + RecordLayout.PREVIOUS_GROUPS));
@@ -157,6 +157,7 @@ public final class SegmentScan {
 
     /**
      * Moves to a batch header.
+     *
      * @return whether there is a valid batch header at the offset
      */
     public boolean moveToHeader(long place, long limit) throws IOException {
@@ -224,8 +225,8 @@ public final class SegmentScan {
     }
 
     /**
-     * Passes the record to a visitor. A record that the visitor cannot decode was corrupt before it was appended, or
-     * comes from another version.
+     * Passes the record to a visitor. The record's CRC is valid, so if the visitor cannot decode the record, it either
+     * was already corrupt when it was appended or was written by another version.
      */
     public void visit(RecordVisitor visitor, Bytes body) throws StorageException {
         try {
@@ -242,7 +243,7 @@ public final class SegmentScan {
      *
      * @param from the offset at which to start
      * @param limit the upper bound for the end of the records
-     * @return the highest sync mark in the headers, or 0
+     * @return the highest journal position that any of the headers records as durable, or 0
      */
     public long highestMark(long from, long limit) throws IOException {
         long highest = 0;
@@ -274,7 +275,8 @@ public final class SegmentScan {
     }
 
     /**
-     * A cheap plausibility check. The scan also crosses arbitrary client data, which is not worth a CRC computation.
+     * Checks cheaply whether the data at an offset could be a batch header. The scan also passes over arbitrary client
+     * data, and this check avoids computing a CRC for such data.
      */
     private boolean looksLikeBatchHeader(long place) {
         ByteBuffer bytes = readBuffer.buffer();
@@ -310,7 +312,7 @@ public final class SegmentScan {
      * Finds the end of the written data.
      *
      * @param from an offset that is a multiple of 8
-     * @return the multiple of 8 after the last non-zero byte, or {@code from}
+     * @return the first multiple of 8 after the last non-zero byte, or {@code from} if all bytes are zero
      */
     public long endOfData(long from) throws IOException {
         long end = from;

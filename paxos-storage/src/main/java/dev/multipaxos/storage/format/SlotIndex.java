@@ -8,9 +8,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A coarse index of the durable records of each group's slots. For each journal block of about 64 KiB and each group in
- * it, the index stores the lowest and highest slot. It also summarizes each segment per group, so that trimming need
- * not read segments. The data is held in primitive arrays: a journal of one gigabyte needs about half a megabyte.
+ * A coarse index that locates the durable records for a group's slots. The journal is divided into blocks of about 64
+ * KiB. For each group with records in a block, the index stores the group's lowest and highest slot in that block. The
+ * index also summarizes each group's records in each segment, so that trimming need not read the segments. The data is
+ * held in primitive arrays: the index for a journal of one gigabyte needs about half a megabyte.
  *
  * <p>The storage thread adds and drops entries, and the reading thread looks them up.
  */
@@ -29,7 +30,10 @@ public final class SlotIndex {
     private int[] end = new int[64];
     private int[] crcBefore = new int[64];
 
-    /** A part of a segment between record boundaries, and the range of the group's slots that it may contain. */
+    /**
+     * A part of a segment that begins and ends at record boundaries, with the range of one group's slots that this part
+     * may contain.
+     */
     public record Block(Segment segment, int start, int end, int crcBefore, long slotFrom, long slotTo) {}
 
     /**
@@ -40,7 +44,7 @@ public final class SlotIndex {
      */
     public record Selection(List<Block> blocks, long slotTo) {
 
-        /** {@return the end of the last of these blocks in a segment} */
+        /** {@return the offset at which the last selected block in the given segment ends} */
         public int end(Segment segment) {
             return blocks.stream()
                     .filter(block -> block.segment() == segment)
@@ -60,7 +64,7 @@ public final class SlotIndex {
         segments.add(next);
     }
 
-    /** Adds the record that follows the one added last, in the segment added last. */
+    /** Adds the next record of the most recently added segment. */
     public synchronized void add(int offset, int length, int previousCrc, ByteBuffer buffer, int at) {
         extend(offset, offset + length, previousCrc);
         if (buffer.getShort(at + RecordLayout.FLAGS) == RecordLayout.OWN) {
@@ -71,7 +75,9 @@ public final class SlotIndex {
         touch(buffer.getInt(at + RecordLayout.GROUP), offset + length, length, from, to);
     }
 
-    /** Adds a corrupt region after the last added record, so that a read of its slots detects the loss. */
+    /**
+     * Adds a corrupt region after the last added record, so that a read of the slots in that region detects the loss.
+     */
     public synchronized void addDamaged(int offset, int offsetEnd, BatchSummary lost) {
         extend(offset, offsetEnd, 0);
         for (int i = 0; i < lost.count(); i++) {
@@ -106,8 +112,9 @@ public final class SlotIndex {
     }
 
     /**
-     * Finds the blocks to read for a slot range. A slot may occur in several distant blocks, so slots are selected in
-     * ascending order, each with all its blocks, until the blocks reach the size budget.
+     * Finds the blocks to read for a slot range. The records of one slot may lie in several blocks that are far apart.
+     * This method therefore selects slots in ascending order, and includes all blocks of each selected slot. It stops
+     * when the blocks reach the size budget.
      *
      * @param from the first slot
      * @param to the last slot
@@ -152,9 +159,9 @@ public final class SlotIndex {
     /**
      * Counts the obsolete segments. The last segment, which is being written, is never obsolete.
      *
-     * @param points the trim point of each group
+     * @param points for each group, the point up to which its records are obsolete
      * @param below a journal position; segments that extend beyond it are kept
-     * @return the number of obsolete segments, starting with the oldest
+     * @return the number of consecutive obsolete segments, counted from the oldest segment
      */
     public synchronized int obsolete(Map<Integer, TrimPoint> points, long below) {
         int needed = segmentsGone + segments.size() - 1;

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  * The layout of a snapshot file: a header, the content in chunks of {@link #CHUNK_BYTES}, and a trailer. The last chunk
  * may be shorter. Each chunk is followed by its CRC.
  *
- * <p>The CRCs of the chunks and the trailer are seeded with the cluster id, the file's name and the chunk number, so
- * they are valid only where they were written. The header's CRC is not seeded, so that a file from another cluster can
- * be distinguished from a corrupt file.
+ * <p>The CRCs of the chunks and the trailer are seeded with the cluster id, the file's name and the chunk number, so a
+ * chunk or trailer is valid only at the location where it was written. The header's CRC is not seeded, so that a file
+ * from another cluster can be distinguished from a corrupt file.
  *
- * <p>If the content is encrypted, the header is a full page that holds the encryption parameters, and each chunk and
- * the content's checksum are followed by an authentication tag. The CRCs cover the stored bytes, so they can be checked
- * without the key.
+ * <p>If the content is encrypted, the header is a full page that holds the encryption parameters. An authentication tag
+ * then follows each chunk, and another follows the content's checksum in the trailer. The CRCs are computed over the
+ * encrypted bytes, so the CRCs can be checked without the key.
  *
  * <p>Not thread-safe.
  */
@@ -57,6 +57,7 @@ public final class SnapshotLayout {
 
     /**
      * Creates the layout of a file.
+     *
      * @param cluster the cluster id
      * @param name the file's name
      * @param keys supplies the key if the file is encrypted
@@ -175,7 +176,7 @@ public final class SnapshotLayout {
     public ByteBuffer trailer(long contentBytes, int checksum) throws StorageException {
         ByteBuffer trailer = buffer(trailerBytes());
         trailer.putLong(END_MAGIC).putLong(contentBytes).putInt(checksum);
-        if (encryption != null) { // The checksum reveals information about the content.
+        if (encryption != null) { // Encrypt the checksum, because it reveals information about the content.
             cipher.encrypt(encryption, TRAILER, trailer.slice(0, CHECKSUM_AT), trailer, CHECKSUM_AT, 4);
         }
         int crcAt = trailerBytes() - CRC_BYTES;
@@ -184,6 +185,7 @@ public final class SnapshotLayout {
 
     /**
      * Reads the header and the trailer.
+     *
      * @param file the file
      * @param path the file's path, for messages
      * @return the snapshot's id
@@ -218,8 +220,8 @@ public final class SnapshotLayout {
     }
 
     /**
-     * {@return the layout that a snapshot's header describes; null if the header cannot be read} A later read reports
-     * that error.
+     * {@return the layout that a snapshot's header describes; null if the header cannot be read} In that case, the
+     * error is reported later, when the snapshot is read.
      */
     public static @Nullable SnapshotLayout ofHeader(Disk disk, SnapshotName name, long cluster) {
         SnapshotLayout layout = new SnapshotLayout(cluster, name, Keyring.NONE, null);
@@ -299,6 +301,7 @@ public final class SnapshotLayout {
 
     /**
      * Fills a buffer from the file, and then resets the buffer's position and limit.
+     *
      * @return false if the file ends too early
      */
     public static boolean fill(DiskFile file, ByteBuffer target, long place, String path) throws StorageException {

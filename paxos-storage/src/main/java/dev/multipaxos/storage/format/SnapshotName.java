@@ -16,15 +16,18 @@ import org.jspecify.annotations.Nullable;
 public record SnapshotName(int group, long slot, long id, Kind kind) {
 
     /**
-     * The verification state of a snapshot. Versions that know only the first kind ignore the others, which is safe
-     * because the journal is complete without them.
+     * The verification state of a snapshot. Library versions that know only {@code COUNTS} ignore snapshots of the
+     * other kinds. This is safe, because the journal is complete without those snapshots.
      */
     public enum Kind {
         /** The snapshot replaces the journal up to its slot. */
         COUNTS(""),
-        /** The snapshot is unverified. It is promoted once a state machine has been restored from it. */
+        /**
+         * The snapshot is unverified. Its kind changes to {@code COUNTS} once a state machine has been restored from
+         * it.
+         */
         ON_TRIAL(".trial"),
-        /** A state machine left part of the snapshot unread. */
+        /** A state machine did not read the whole snapshot when restoring from it. */
         DISMISSED(".dismissed"),
         /** No state machine could be restored from the snapshot. */
         FAILED(".failed");
@@ -82,7 +85,10 @@ public record SnapshotName(int group, long slot, long id, Kind kind) {
         return String.format("snapshot-%d-%d-%016x" + SUFFIX, group, slot, id) + kind.suffix;
     }
 
-    /** {@return the temporary name used while the file is written or removed, which is the same for all kinds} */
+    /**
+     * {@return the temporary name that the file has while it is being written or removed} This name does not depend on
+     * the kind.
+     */
     public String unfinishedFile() {
         return as(Kind.COUNTS).file() + RedundantFile.TEMPORARY;
     }

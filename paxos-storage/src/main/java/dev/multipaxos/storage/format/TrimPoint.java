@@ -3,8 +3,9 @@ package dev.multipaxos.storage.format;
 /**
  * The point up to which a group's records are obsolete.
  *
- * @param upTo records that touch only slots up to this one are obsolete
- * @param restatedFrom records that touch no slot and end at or before this journal position are obsolete
+ * @param upTo a slot. A record that affects slots is obsolete if it affects no slot above this slot
+ * @param restatedFrom a journal position. A record that affects no slot is obsolete if it ends at or before this
+ *     position
  */
 public record TrimPoint(long upTo, long restatedFrom) {
     public static final TrimPoint NONE = new TrimPoint(0, 0);

@@ -1,4 +1,7 @@
-/** The layouts of records, segments, snapshots, the manifest and the identity file, and their indexes. Internal. */
+/**
+ * The layouts of records, segments, snapshots, the manifest and the identity file. This package also has the indexes of
+ * the journal's records. Internal.
+ */
 @NullMarked
 package dev.multipaxos.storage.format;
 

@@ -22,6 +22,7 @@ public interface DirectoryVisitor {
 
     /**
      * Visits the manifest, which lists the expected content of the directory.
+     *
      * @param bootCount the number of times the storage was opened
      * @param durable a journal position below which all data was durable when the manifest was written
      * @param segments the files of the journal, in order
@@ -29,7 +30,7 @@ public interface DirectoryVisitor {
     default void manifest(long bootCount, long durable, List<String> segments) {}
 
     /**
-     * Visits the trim point of a group.
+     * Visits the point up to which a group's records have been trimmed.
      *
      * @param group the group
      * @param upTo the last slot that can no longer be recovered from the journal alone
@@ -37,7 +38,7 @@ public interface DirectoryVisitor {
     default void trimmed(int group, long upTo) {}
 
     /**
-     * Visits a journal segment. Its batches follow.
+     * Visits a journal segment. The segment's batches are visited next.
      *
      * @param file the file name
      * @param bytes the file size
@@ -47,7 +48,8 @@ public interface DirectoryVisitor {
     default void segment(String file, int bytes, long position, long firstBatch) {}
 
     /**
-     * Visits a batch, which is the data made durable by one fsync. Its records follow.
+     * Visits a batch, which is the data made durable by one fsync. The batch's records are visited next.
+     *
      * @param file the segment
      * @param offset the offset in the segment
      * @param number the batch number
@@ -57,7 +59,7 @@ public interface DirectoryVisitor {
     default void batch(String file, long offset, long number, long bytes, long mark) {}
 
     /**
-     * Visits the promise that a batch records for a group.
+     * Visits a group's promised ballot, as recorded in a batch.
      *
      * @param group the group
      * @param round the round of the ballot promised at the end of the batch
@@ -94,7 +96,7 @@ public interface DirectoryVisitor {
             String file, long offset, int group, int kind, long slotFrom, long slotTo, int bodyBytes, String keyId) {}
 
     /**
-     * Reports that a segment or snapshot needs a key. Called after the file, once for each key.
+     * Reports that a segment or snapshot needs a key. Called once for each key, after the file has been visited.
      *
      * @param file the file name
      * @param keyId the id of the key
@@ -106,7 +108,8 @@ public interface DirectoryVisitor {
      *
      * @param file the file name
      * @param end the offset at which the records end
-     * @param tail the number of following bytes from an unfinished write, which the next start removes; usually 0
+     * @param tail the number of bytes that an unfinished write left after the records; usually 0. These bytes are
+     *     removed at the next start
      */
     default void end(String file, long end, long tail) {}
 

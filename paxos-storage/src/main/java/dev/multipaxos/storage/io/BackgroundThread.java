@@ -7,7 +7,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A thread that runs tasks sequentially. It starts with the first task and ends with {@link #close}. */
+/**
+ * A thread that runs tasks sequentially. The thread starts when the first task is submitted, and ends when {@link
+ * #close} is called.
+ */
 public final class BackgroundThread implements Executor, Closeable {
     private final ExecutorService executor;
     private volatile @Nullable Thread thread; // Null until the first task.

@@ -36,7 +36,10 @@ public final class ReadBuffer {
         this.overUnreadable = overUnreadable;
     }
 
-    /** {@return a window that substitutes zeros for unreadable pages, for use with checksummed data} */
+    /**
+     * {@return a read buffer that substitutes zeros for unreadable pages} Use it for data that is protected by
+     * checksums.
+     */
     public static ReadBuffer overUnreadable(DiskFile file) {
         return new ReadBuffer(file, BYTES, true);
     }
@@ -104,7 +107,7 @@ public final class ReadBuffer {
         }
     }
 
-    /** Throws the error of the last unreadable page, unless that page lies entirely before the given offset. */
+    /** Rethrows the most recent read error, unless the unreadable page lies entirely before the given offset. */
     public void mustHaveRead(long from) throws IOException {
         IOException failed = unreadable;
         if (failed != null && unreadableAt + PAGE_BYTES > from) {

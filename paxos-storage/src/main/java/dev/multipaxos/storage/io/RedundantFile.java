@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * 0 magic u64   8 format u16   10 minimum reader u16   12 payload length u32   16 payload …   CRC u32
  * </pre>
  *
- * <p>The first copy starts at offset 0. The second starts at half the file's size, which is a multiple of 4,096. The
- * header is the same in every format, so that a later format can be distinguished from corruption.
+ * <p>The first copy starts at offset 0. The second copy starts in the middle of the file, at an offset that is a
+ * multiple of 4,096. The header has the same layout in every format, so that a file in a later format is not mistaken
+ * for a corrupt file.
  */
 public final class RedundantFile {
     public static final String TEMPORARY = ".new";
@@ -40,6 +41,7 @@ public final class RedundantFile {
 
     /**
      * The content of the file.
+     *
      * @param path the file, for messages
      * @param payload the payload, from its position to its limit
      * @param whole false if one of the copies is corrupt
@@ -95,7 +97,7 @@ public final class RedundantFile {
         write(payload, null);
     }
 
-    /** Replaces the file. If the disk is full, the space comes from the reserve. */
+    /** Replaces the file. If the disk is full, the space for the new version is taken from the given reserve. */
     public void write(ByteBuffer payload, @Nullable SpareSpace reserve) throws IOException {
         ByteBuffer pages = encode(payload);
         String temporary = name + TEMPORARY;

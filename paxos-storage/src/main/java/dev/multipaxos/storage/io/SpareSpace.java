@@ -10,6 +10,6 @@ public interface SpareSpace {
         void run() throws IOException;
     }
 
-    /** Runs a write of the given size, and releases space for it if the disk is full. */
+    /** Runs a write of the given size. If the disk is full, some of the space that was set aside is released first. */
     void withSpaceFor(int bytes, SmallWrite write) throws IOException;
 }

@@ -137,7 +137,7 @@ public final class StorageErrors {
 
     public static StorageException unreadSnapshot(String file, long offset, IOException cause) {
         return cause instanceof ClosedChannelException
-                ? failedSnapshot(file, cause) // An interrupt or the closing of the storage closed the channel.
+                ? failedSnapshot(file, cause) // The thread was interrupted, or the storage was closed.
                 : new StorageException(
                         Code.IO_FAILED,
                         file + ": offset " + offset + ": cannot be read (" + cause

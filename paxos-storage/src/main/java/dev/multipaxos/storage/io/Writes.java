@@ -7,7 +7,7 @@ import java.util.function.BooleanSupplier;
 
 /** Writes buffers completely, because the operating system may perform a short write without an error. */
 public final class Writes {
-    /** The maximum number of zeros per write, which takes a disk a few milliseconds. */
+    /** The maximum number of zero bytes per write. A disk writes this many bytes in a few milliseconds. */
     static final int ZEROS_BYTES = 1024 * 1024;
 
     private Writes() {}
@@ -55,7 +55,7 @@ public final class Writes {
         return !cancelled.getAsBoolean();
     }
 
-    /** Fills the rest of a new segment. */
+    /** Fills the rest of a new segment with zeros. */
     public static void zeros(DiskFile file, long from, long to) throws IOException {
         ByteBuffer zeros = zeros(to - from);
         try {

@@ -1,4 +1,6 @@
-/** Buffers, writes, errors and background threads that the storage shares. Internal. */
+/**
+ * Helpers for buffers, writes, errors and background threads, shared by the packages of the storage module. Internal.
+ */
 @NullMarked
 package dev.multipaxos.storage.io;
 

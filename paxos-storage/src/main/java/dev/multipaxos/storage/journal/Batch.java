@@ -16,13 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The records appended since the last sync, in their on-disk layout, in reusable direct buffers. A record never spans
- * two buffers. CRCs are computed last, once the file offset is known. Owned by the storage thread.
+ * The records appended since the last sync. They are kept in reusable direct buffers, in the same layout as on disk. A
+ * record never spans two buffers. CRCs are computed last, once the file offset is known. Owned by the storage thread.
  */
 final class Batch {
     private static final int CHUNK_BYTES = 256 * 1024;
 
-    /** Buffers beyond this total size are released after use. */
+    /** After a batch has been written, buffers up to this total size are kept for reuse, and the rest are released. */
     private static final int KEPT_BYTES = 8 * 1024 * 1024;
 
     private final List<ByteBuffer> chunks = new ArrayList<>();
@@ -89,14 +89,16 @@ final class Batch {
     }
 
     /**
-     * Finalizes the batch for its file offset, and encrypts the bodies if the segment is encrypted.
+     * Prepares the batch to be written at the given file offset: fills in the header and the CRCs, and encrypts the
+     * record bodies if the segment is encrypted.
      *
      * @param offset the offset in the segment file
      * @param number the batch number
      * @param syncedUpTo the current durable position
      * @param previousCrc the CRC of the preceding record
-     * @return the buffers to write. If the batch starts a new page, the rest of that page is padded with zeros, because
-     *     a partial write to an uncached page of a recycled file would have to read the page first
+     * @return the buffers to write. If the batch starts a new page, the rest of that page is padded with zeros. Without
+     *     the padding, the operating system would first have to read the page from disk if the file is recycled and the
+     *     page is not cached
      */
     ByteBuffer[] seal(
             ChainedCrc chainedCrc, Segment segment, long offset, long number, long syncedUpTo, int previousCrc)
@@ -161,7 +163,7 @@ final class Batch {
     }
 
     /**
-     * Adds the records of the sealed batch to the index. They must be durable.
+     * Adds the batch's records to the index. The records must have been prepared by {@link #seal} and must be durable.
      *
      * @return the CRC of the last record
      */

@@ -19,8 +19,8 @@ import java.nio.ByteBuffer;
 
 /**
  * Writes the journal. A batch consists of the records between two syncs, and costs one gathering write and one fsync.
- * The journal moves to the next segment only when all records in the current one are durable, so a segment that has a
- * successor has no torn tail.
+ * The journal moves to the next segment only when all records in the current segment are durable. A segment that has a
+ * successor therefore never ends with a torn write.
  *
  * <p>Owned by the storage thread. That thread must not be interrupted, because an interrupt would close the file.
  */
@@ -28,17 +28,22 @@ public final class Journal {
 
     /**
      * The end of the journal, as found by recovery.
+     *
      * @param segment the last segment
      * @param end the offset in that segment at which the next batch is written
      * @param crc the CRC of the last record
      * @param batch the number of the last batch
-     * @param marks the group marks of that batch
-     * @param mark a journal position below which all data was durable; it covers all records
-     * @param unmarked true if no sync mark in the journal itself covers the last records
+     * @param marks the summary of that batch, with one entry for each group
+     * @param mark a sync mark, which is a journal position below which all data was durable. All records lie below this
+     *     position
+     * @param unmarked true if the journal itself does not yet contain a sync mark that covers the last records
      */
     public record End(Segment segment, int end, int crc, long batch, BatchSummary marks, long mark, boolean unmarked) {}
 
-    /** The number of times that free disk space is measured while a segment fills. It is also measured at rotation. */
+    /**
+     * The number of times that free disk space is measured while a segment fills. Free space is also measured whenever
+     * a new segment is started.
+     */
     private static final int MEASURES_PER_SEGMENT = 16;
 
     private final StorageDirectory directory;
@@ -122,8 +127,8 @@ public final class Journal {
     }
 
     /**
-     * Writes the first batch of this run. It is empty: it marks the recovered records as durable, and records the boot
-     * count.
+     * Writes the first batch after startup. This batch has no records. Its header marks the recovered records as
+     * durable, and stores the boot count (the number of times that the storage has been opened).
      */
     public void begin() throws IOException {
         unmarked = true;
@@ -142,7 +147,7 @@ public final class Journal {
         }
     }
 
-    /** {@return approximately how many bytes can be appended before the reserve is needed} */
+    /** {@return approximately how many bytes can be appended before the space of the file {@code RESERVE} is needed} */
     public long appendableBytes() {
         long further = segmentPreallocator.availableBytes();
         boolean inReserve = further == 0 && !directory.diskReserve().exists();
@@ -215,18 +220,21 @@ public final class Journal {
         segment = Segment.begin(header);
         end = SegmentHeader.BYTES;
         keysAsked = false;
-        unmarked = false; // The segment header is a sync mark.
+        unmarked = false; // The new segment's header marks all earlier records as durable.
         index.add(segment);
         directory.keyring().files().addSegment(segment.name, segment.header.keys());
         measure();
     }
 
-    /** Continues in a new segment if the one in use holds records that are not under the current key. */
+    /**
+     * Continues in a new segment if the active segment holds records that were not written with the current encryption
+     * key.
+     */
     public void rollIfOutdated() throws IOException {
         if (directory.keyring().isOutdated(segment.name)) {
             sync();
             rotate(batch.bytes());
-            begin(); // All earlier segments may be trimmed, and one batch must record the boot count.
+            begin(); // Store the boot count in the new segment, because all earlier segments may be trimmed.
         }
     }
 

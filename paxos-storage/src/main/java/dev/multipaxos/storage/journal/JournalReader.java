@@ -22,9 +22,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads selected parts of the durable journal while it is being written. Owned by the reading thread. */
+/** Reads selected durable records while another thread appends to the journal. Owned by the reading thread. */
 public final class JournalReader {
-    /** The maximum number of open files. The requested slots may alternate between several segments. */
+    /**
+     * The maximum number of open files. Several files are kept open, because the requested slots may alternate between
+     * segments.
+     */
     private static final int FILES_MAX = 8;
 
     private final Disk disk;
@@ -40,7 +43,10 @@ public final class JournalReader {
         this.cipher = new ContentCipher(keys);
     }
 
-    /** A record or, if {@code corruptRange} is set, a corrupt region and the slot range that may be missing. */
+    /**
+     * A record that was found. If {@code corruptRange} is set, this is instead a corrupt region, with the range of
+     * slots that may be missing.
+     */
     private record Found(
             int kind,
             long slotFrom,
@@ -49,8 +55,9 @@ public final class JournalReader {
             @Nullable CorruptRange corruptRange) {}
 
     /**
-     * Reads records. All records of the selected blocks are collected first, because a later block may hold an earlier
-     * slot again. Only then is it known which slots fit completely within the budget.
+     * Reads records. The index selects the blocks of the journal to read. All records of those blocks are collected
+     * before any record is delivered, because a later block may hold another record for an earlier slot. Only after
+     * that is it known which slots fit completely within {@code maxBytes}.
      */
     public long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor) throws IOException {
         closeTrimmed();
@@ -74,7 +81,8 @@ public final class JournalReader {
             if (selection.slotTo() >= slotTo) {
                 break;
             }
-            from = selection.slotTo() + 1; // The blocks span these slots but do not hold them.
+            // The blocks' slot ranges include these slots, but the blocks hold no records for them.
+            from = selection.slotTo() + 1;
         }
         return slotFrom - 1;
     }
@@ -150,7 +158,9 @@ public final class JournalReader {
         }
     }
 
-    /** {@return the last slot that still fits, at least the first one found} */
+    /**
+     * {@return the last slot that still fits within {@code maxBytes}} The first slot that was found is always included.
+     */
     private static long lastWithin(List<Found> found, long slotFrom, long slotTo, long maxBytes) {
         List<Found> bySlot = new ArrayList<>(found);
         bySlot.sort((a, b) -> Long.compare(a.slotFrom, b.slotFrom));
@@ -192,7 +202,10 @@ public final class JournalReader {
         return file;
     }
 
-    /** Closes the files. An interrupted reader has lost its channel and opens a new one on the next read. */
+    /**
+     * Closes the files. The next read opens them again. This allows the reader to continue after an interrupt has
+     * closed its channel.
+     */
     public void close() throws IOException {
         try {
             for (DiskFile file : files.values()) {

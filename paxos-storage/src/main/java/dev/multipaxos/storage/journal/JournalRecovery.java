@@ -28,19 +28,21 @@ import org.slf4j.LoggerFactory;
 /**
  * Replays the journal batch by batch and determines where it ends.
  *
- * <p>A batch is written only after the fsync of the previous batch has returned, and its header records the synced
- * position (the mark). A bad record below the highest mark found anywhere was therefore durable once, and is
- * corruption. A bad record above all marks is a torn tail: it was never acknowledged, so it is truncated with its
- * entire batch. Recovery makes no assumptions about the content of a torn write.
+ * <p>A batch is written only after the fsync of the previous batch has returned. The new batch's header records the
+ * journal position up to which data has been synced; this position is called a mark. If a bad record lies below the
+ * highest mark found anywhere, the record was once durable, so it has been corrupted. If a bad record lies above all
+ * marks, it is a torn write at the end of the journal. Such a record was never acknowledged, so its entire batch is
+ * truncated. Recovery makes no assumptions about the content of a torn write.
  *
- * <p>Corruption is skipped and reported with its extent. The extent comes from the header of the corrupt batch or, if
- * that is lost, from the copy in the next batch's header. If both are lost, this node's promises are unknown and it
- * stops.
+ * <p>Recovery skips corrupt data, and reports which groups and slots are affected. This information comes from the
+ * header of the corrupt batch. If that header is lost, recovery uses the copy of the information in the next batch's
+ * header. If both headers are lost, this node's promises are unknown, and the node stops.
  *
  * <p>The last segment is read with direct I/O, because after a failed fsync the page cache may show data that is not on
- * disk. Data that no mark covers, at most one batch, is copied to a new segment before it is relied on. A corrupt last
- * segment is sealed immediately, because only sealed segments can be trimmed. A segment that has a key from an earlier
- * run is sealed too ({@link Keyring}).
+ * disk. The data above the highest mark is at most one batch. This data is copied to a new segment before recovery
+ * relies on it. If the last segment is corrupt, it is sealed immediately, which means that writing continues in a new
+ * segment. This is necessary because only sealed segments can be trimmed. The last segment is also sealed if it was
+ * encrypted before the restart, because its key must not be used again ({@link Keyring}).
  */
 public final class JournalRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(JournalRecovery.class);
@@ -54,7 +56,7 @@ public final class JournalRecovery {
 
     private int crc; // The CRC of the last record.
     private long batch; // The number of the last batch.
-    private final BatchSummary marks = new BatchSummary(); // The group marks of the last batch.
+    private final BatchSummary marks = new BatchSummary(); // The last batch's summary of each group.
     private long mark; // The highest sync mark seen, as a journal position.
     private boolean pastCache = true;
     private boolean damaged; // Whether the segment being read is corrupt.
@@ -86,7 +88,7 @@ public final class JournalRecovery {
         return replayLast(segments.get(last));
     }
 
-    /** Opens all segments and checks that they belong to this storage, are complete and are consecutive. */
+    /** Opens all segments and checks that they belong to this data directory, are complete and are consecutive. */
     private List<Segment> segments() throws IOException {
         List<Segment> segments = new ArrayList<>();
         Segment before = null;
@@ -131,8 +133,9 @@ public final class JournalRecovery {
     }
 
     /**
-     * A short file is corruption, not a torn tail: its size was durable before the manifest listed it, and it is only
-     * ever truncated after its last record.
+     * Checks that a segment's file is not too short. A short file is caused by corruption, not by a torn write: the
+     * file's size was durable before the manifest listed the file, and the storage never truncates any of the file's
+     * records.
      */
     private void checkSize(Segment segment, long size, long least) throws IOException {
         if (size < least) {
@@ -140,7 +143,10 @@ public final class JournalRecovery {
         }
     }
 
-    /** Checks the link to the previous segment. The first segment follows the trimmed prefix, if there is one. */
+    /**
+     * Checks the link to the previous segment. If the journal has been trimmed, the first segment must begin where the
+     * trimmed part ends.
+     */
     private boolean follows(@Nullable Segment before, SegmentHeader header) {
         if (before != null) {
             return header.previousSegment() == before.header.segment()
@@ -152,7 +158,10 @@ public final class JournalRecovery {
         return header.logicalStart() == start && (start > 0 ? header.previousSegment() != 0 : first);
     }
 
-    /** Replays a sealed segment. Its successor's header proves that it was durable, so any error is corruption. */
+    /**
+     * Replays a sealed segment. The header of the next segment proves that this segment was durable, so any bad record
+     * is corruption.
+     */
     private void replaySealed(Segment segment, SegmentHeader following) throws IOException {
         next = following;
         try (DiskFile file = disk.open(segment.name, false)) {
@@ -203,8 +212,8 @@ public final class JournalRecovery {
     }
 
     /**
-     * Returns whether an offset is below a sync mark. The next batch usually has the mark; otherwise the rest of the
-     * segment is searched.
+     * Returns whether an offset is below a mark. The header of the next batch usually holds such a mark. If it does
+     * not, the rest of the segment is searched for marks.
      */
     private boolean isMarked(Segment segment, SegmentScan scan, long at, long limit) throws IOException {
         long position = segment.position(at);
@@ -233,7 +242,7 @@ public final class JournalRecovery {
     }
 
     /**
-     * Visits a batch that was durable, or its intact part.
+     * Passes the records of a durable batch to the visitor. If the batch is corrupt, only its intact part is passed.
      *
      * @return the offset of the next batch
      */
@@ -262,7 +271,10 @@ public final class JournalRecovery {
         return end;
     }
 
-    /** Detects a batch from a later run, in case it was not visible when the directory was opened. */
+    /**
+     * Fails if a batch's boot count (the number of the run that wrote it) shows that the manifest is an old copy. Such
+     * a batch may not have been visible when the directory was opened.
+     */
     private void checkBootCount(SegmentScan scan) throws StorageException {
         if (scan.bootCount() >= directory.manifest().bootCount()) {
             throw StorageErrors.damaged(
@@ -271,7 +283,10 @@ public final class JournalRecovery {
         }
     }
 
-    /** Skips a batch whose header is lost. Only the header of the immediately following batch repeats its marks. */
+    /**
+     * Skips a batch whose header is lost. The only other copy of the lost header's group summaries is in the header of
+     * the batch that immediately follows.
+     */
     private long skipLostHeader(SegmentScan scan, long start, long limit) throws IOException {
         long end = scan.nextBatchHeader(start + 8, limit);
         if (end >= 0 && scan.batch() == batch + 2) {
@@ -301,7 +316,10 @@ public final class JournalRecovery {
         }
     }
 
-    /** Reports the rest of a batch as lost and continues after it, restarting the CRC chain from the next header. */
+    /**
+     * Reports the rest of a batch as lost, and continues after the batch. Each CRC depends on the previous record's
+     * CRC, so that value is taken from the next header.
+     */
     private void skipDamaged(SegmentScan scan, long from, long end, long limit) throws IOException {
         CorruptRange corruptRange = new CorruptRange(scan.path(), from);
         corruptRange.reportTo(visitor, marks);
@@ -321,7 +339,7 @@ public final class JournalRecovery {
         }
     }
 
-    /** Handles the tail that no mark covers: keeps complete batches and truncates the rest. */
+    /** Handles the data above the highest mark: keeps complete batches and truncates the rest. */
     private Journal.End endAt(Segment segment, SegmentScan scan, long from, long limit) throws IOException {
         long end = from;
         boolean records = false;
@@ -371,7 +389,10 @@ public final class JournalRecovery {
         return true;
     }
 
-    /** Returns whether the page cache also shows no data after the end, which means that no write failed there. */
+    /**
+     * Returns whether the page cache, like the disk, shows no data after the end of the records. If so, no write has
+     * failed there.
+     */
     private boolean isUnused(Segment segment, long end, long limit) throws IOException {
         try (DiskFile cached = disk.open(segment.name, false)) {
             return end >= limit || new SegmentScan(disk, segment, cached, chainedCrc).isZero(end);
@@ -384,7 +405,7 @@ public final class JournalRecovery {
         }
     }
 
-    /** Copies the data that no mark covers to a new segment, and visits it. */
+    /** Copies the data above the highest mark to a new segment, and passes the copied records to the visitor. */
     private Journal.End moved(Segment old, SegmentScan scan, long from, long end) throws IOException {
         TailCopy tail = new TailCopy(directory, chainedCrc);
         Segment segment = tail.copy(scan, old, from, end, crc, batch + 1);

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes obsolete segments, oldest first. A manifest without them is made durable first, and then they are recycled or
- * deleted in the background. A crash in between leaves files that the next start recognizes by their position or
- * temporary name, and deletes.
+ * Removes obsolete segments, oldest first. First, a manifest that no longer lists these segments is made durable. Then
+ * their files are recycled or deleted in the background. If a crash occurs between the two steps, the files are deleted
+ * at the next start. They are recognized by their journal position or by their temporary name.
  *
  * <p>Owned by the storage thread.
  */
@@ -35,7 +35,8 @@ public final class Trimmer {
     private final SlotIndex index;
     private final BackgroundDeleter backgroundDeleter;
     private final SegmentPreallocator segmentPreallocator;
-    private final Map<Integer, Long> keepBytes = new HashMap<>(); // The latest request of each group.
+    // The number of bytes that each group last asked to keep.
+    private final Map<Integer, Long> keepBytes = new HashMap<>();
 
     public Trimmer(
             StorageDirectory directory,
@@ -102,7 +103,8 @@ public final class Trimmer {
     }
 
     /**
-     * A recycled file keeps its old content after the new records. With encryption, that content must not be plaintext.
+     * A recycled file keeps its old content after the new records. If the storage has encryption keys, that old content
+     * must not be plaintext, so an unencrypted segment is not recycled.
      */
     private boolean mayBeRecycled(Segment segment) {
         return !directory.keyring().isUsed() || segment.header.keys().own() != null;

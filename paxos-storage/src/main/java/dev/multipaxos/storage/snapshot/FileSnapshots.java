@@ -28,16 +28,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The snapshots in the directory of a {@link FileStorage}, one per file. A file has a temporary name until all of it is
- * durable. An older snapshot is deleted only when the newer snapshot's name is durable too, and the newer snapshot was
- * either written in this run or read completely. Until then, the older one is the fallback if the newer one turns out
- * to be corrupt.
+ * durable. An older snapshot is deleted only when two conditions hold: the final name of the newer snapshot is durable,
+ * and the newer snapshot has been either written or read completely since the storage was opened. Until then, the older
+ * snapshot is the fallback in case the newer snapshot turns out to be corrupt.
  *
  * <p>A snapshot that is known to be corrupt is never returned as the latest, and is deleted when the next snapshot is
  * committed. An unreadable snapshot is not returned as the latest until it can be read again. A snapshot from another
  * cluster or a later version is never deleted.
  *
- * <p>The file name records whether a snapshot is unverified (on trial), promoted or discarded. Changing that state is
- * thus a rename, which succeeds even on a full disk.
+ * <p>The file name records the state of a snapshot. A snapshot is unverified (on trial) until a state machine has been
+ * restored from it. It is then promoted, which means that it replaces the journal up to its slot. If the verification
+ * does not succeed, the snapshot is discarded. Changing the state needs only a rename, which succeeds even on a full
+ * disk.
  *
  * <p>Thread-safe. Every method may block on the disk. Writing and reading a snapshot's content do not wait for other
  * threads.
@@ -45,19 +47,22 @@ import org.slf4j.LoggerFactory;
 public final class FileSnapshots implements SnapshotStore {
     private static final Logger LOG = LoggerFactory.getLogger(FileSnapshots.class);
 
-    /** Used instead of a chunk number when the header or the trailer could not be read, or the file not opened. */
+    /**
+     * Used instead of a chunk number when the header or the trailer could not be read, or when the file could not be
+     * opened.
+     */
     static final long NO_CHUNK = -1;
 
-    /** A snapshot file in the directory. Guarded by the store. */
+    /** A snapshot file in the directory. Guarded by the lock of the enclosing {@code FileSnapshots}. */
     static final class Stored {
         volatile SnapshotName name; // Only the kind changes.
         private @Nullable Id id; // Set once the header and the trailer have been read.
         private @Nullable StorageException problem; // Why the snapshot is unusable, if it is.
         private @Nullable StorageException unread; // The error of the last read attempt, if that failed.
-        private long unreadChunk; // The number of the unreadable chunk, or AROUND.
-        private boolean proven; // Whether the file was written in this run, or read completely.
+        private long unreadChunk; // The number of the unreadable chunk, or NO_CHUNK.
+        private boolean proven; // Whether the file was written or read completely since startup.
         private int readers;
-        private boolean unwanted; // Whether its group has left, or a copy has replaced it.
+        private boolean unwanted; // Whether the snapshot's group was removed, or a copy has replaced the snapshot.
 
         Stored(SnapshotName name) {
             this.name = name;
@@ -76,12 +81,13 @@ public final class FileSnapshots implements SnapshotStore {
 
     /**
      * Lists the snapshots in a locked directory, and deletes unfinished files.
+     *
      * @param disk the directory
      * @param cluster the cluster id
      * @param keys the keys that encrypt new snapshots, if encryption is enabled
      * @param random generates the ids of files
      * @param backgroundDeleter deletes replaced snapshots
-     * @throws IOException if the directory cannot be listed; problems with single snapshots are detected later
+     * @throws IOException if the directory cannot be listed; problems with individual snapshots are detected later
      */
     public FileSnapshots(
             Disk disk, long cluster, Keyring keys, LongSupplier random, BackgroundDeleter backgroundDeleter)
@@ -195,7 +201,10 @@ public final class FileSnapshots implements SnapshotStore {
         }
     }
 
-    /** Replaces each usable snapshot that is not under the current key with a copy that is. */
+    /**
+     * Rewrites with the current encryption key every usable snapshot that was not written with that key. The copy
+     * replaces the original.
+     */
     public void reencrypt() throws StorageException {
         for (Stored original : outdated()) {
             SnapshotName name = original.name;
@@ -312,7 +321,8 @@ public final class FileSnapshots implements SnapshotStore {
     /**
      * Frees space before the next snapshot is written, so that there are never more than two complete snapshots. The
      * unverified snapshot is not needed if the promoted snapshot and the journal after it are available. Discarded
-     * snapshots are truncated so that only their names remain, because by now a start has succeeded without them.
+     * snapshots are truncated so that only their names remain. Their content is not needed, because the node has
+     * already started successfully without them.
      */
     private void freeSpace(int group, long slot) {
         if (newestFirst(group, Kind.COUNTS).stream().anyMatch(stored -> stored.proven && identify(stored) != null)) {
@@ -334,8 +344,8 @@ public final class FileSnapshots implements SnapshotStore {
     }
 
     /**
-     * Deletes the unverified snapshots up to a slot. A newer one is kept, because it came from another member and is
-     * about to be restored.
+     * Deletes the unverified snapshots up to a slot. An unverified snapshot of a later slot is kept, because it came
+     * from another member and is about to be restored.
      */
     private void removeTrials(int group, long upTo, @Nullable Stored but) {
         for (Stored stored : newestFirst(group, Kind.ON_TRIAL)) {
@@ -435,7 +445,8 @@ public final class FileSnapshots implements SnapshotStore {
     }
 
     /**
-     * Marks a snapshot as unreadable or as unusable. A failed read does not prove that the data on the disk is wrong.
+     * Marks a snapshot as unreadable after an I/O error, or as unusable after any other error. The two cases are kept
+     * apart, because a failed read does not prove that the data on the disk is wrong.
      */
     synchronized void failed(Stored stored, StorageException why, long chunk) {
         if (closed) {
@@ -530,9 +541,9 @@ public final class FileSnapshots implements SnapshotStore {
     // ---- removing ----
 
     /**
-     * Deletes the snapshots that are older than the newest promoted snapshot that is known to be intact. A newer
-     * snapshot is kept even if it appears corrupt or unreadable: its state exists nowhere else on this node, and the
-     * next read may succeed.
+     * Finds the newest promoted snapshot that is known to be intact, and deletes all older snapshots. A newer snapshot
+     * is kept even if it appears corrupt or unreadable: its state exists nowhere else on this node, and the next read
+     * may succeed.
      */
     private void removeOld(int group) {
         Stored newest = null;
@@ -559,6 +570,7 @@ public final class FileSnapshots implements SnapshotStore {
 
     /**
      * Gives a snapshot its temporary name again and schedules its deletion.
+     *
      * @return whether the file no longer has the snapshot's name
      */
     private boolean takeOut(SnapshotName name) {

@@ -122,7 +122,8 @@ final class SnapshotWriter implements SnapshotStore.Writer {
     }
 
     /**
-     * Marks the writer as finished, so that any exception leaves it unusable. The caller resets the flag on success.
+     * Sets the flag {@code over} before an operation, so that the writer stays unusable if the operation throws an
+     * exception. The caller clears the flag if the operation succeeds.
      */
     private void beginOperation() throws StorageException {
         if (over) {

@@ -27,9 +27,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a directory as startup would, without modifying it. Where startup would fail, the inspection reports the
- * problem and continues. It distinguishes corruption from a torn tail by the same rule as {@link JournalRecovery}: the
- * highest sync mark. These checks need no encryption key; a record whose key is missing is reported as encrypted.
+ * Reads a data directory in the same way as the storage does at startup, but modifies no file. Where startup would
+ * fail, the inspection reports the problem and continues. The inspection distinguishes corruption from a torn write by
+ * the same rule as {@link JournalRecovery}: a bad record is corruption if it lies below the highest sync mark (a
+ * journal position that is recorded as durable). These checks need no encryption key; a record whose key is missing is
+ * reported as encrypted.
  */
 public final class Inspection {
     private final Disk disk;
@@ -46,7 +48,7 @@ public final class Inspection {
         this.visitor = visitor;
     }
 
-    /** {@return false if the directory does not belong to a storage} */
+    /** {@return false if the directory is not a node's data directory} */
     public boolean run() throws IOException {
         names = disk.list();
         if (!names.contains(IdentityFile.FILE) && !names.contains(Manifest.FILE)) {
@@ -159,7 +161,10 @@ public final class Inspection {
         }
     }
 
-    /** Reports segments that the manifest omits. A stale manifest lists a journal that is consistent but incomplete. */
+    /**
+     * Reports segments that the manifest omits. This check is needed because the segments that a stale manifest lists
+     * form a consistent journal, although that journal is incomplete.
+     */
     private void omitted(IdentityFile identityFile, Manifest manifest) {
         Set<String> there = new HashSet<>(names);
         Set<String> listed = manifest.names();
@@ -239,14 +244,20 @@ public final class Inspection {
         visitor.end(segment.name, Math.min(at, limit), 0);
     }
 
-    /** {@return the number of bytes written after the end; in a recycled file, only up to the next valid batch} */
+    /**
+     * {@return the number of bytes written after the end of the records} In a recycled file, only the bytes up to the
+     * next valid batch are counted.
+     */
     private static long tail(SegmentScan scan, SegmentHeader header, long end) throws IOException {
         return header.usedBefore()
                 ? Math.max(0, scan.nextBatchHeader(end + 8, header.bytes()) - end)
                 : scan.endOfData(end) - end;
     }
 
-    /** {@return the offset of a batch's first bad record, or -1, in which case the scan is at the batch header} */
+    /**
+     * {@return the offset of a batch's first bad record, or -1 if the batch is intact} If the batch is intact, the scan
+     * is left at the batch header.
+     */
     private static long badRecord(SegmentScan scan, long start, long limit, int crcBefore) throws IOException {
         if (!scan.moveTo(start, limit, 0)
                 || !scan.isBatchHeader()

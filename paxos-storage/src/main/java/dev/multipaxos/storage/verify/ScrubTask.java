@@ -9,7 +9,7 @@ interface ScrubTask extends Closeable {
      * Verifies the next piece.
      *
      * @return the number of bytes checked; 0 at the end of the file, or after corruption has been reported
-     * @throws IOException if the file was deleted or cannot be opened, which does not count as corruption
+     * @throws IOException if the file was deleted or cannot be opened. Neither case counts as corruption
      */
     long step() throws IOException;
 

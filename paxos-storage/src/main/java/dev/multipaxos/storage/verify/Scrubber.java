@@ -23,16 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodically rereads cold data at a limited rate: sealed segments and snapshots. Bit rot there would otherwise go
- * unnoticed until the data is needed, possibly after the other replicas are lost. Corruption that is found early is
- * repaired from the other replicas.
+ * Periodically rereads the snapshots and the sealed segments (the segments that are no longer written to), at a limited
+ * rate. These files are rarely read, so bit rot in them would otherwise go unnoticed until the data is needed, possibly
+ * after the other replicas are lost. Corruption that is found early is repaired from the other replicas.
  *
  * <p>The scrubber never reads the active segment and does not modify any file. A file that is deleted concurrently does
  * not count as corrupt.
  *
- * <p><b>Threads.</b> {@link #step} is called by one thread at a time: by {@code paxos-storage-scrub} after {@link
- * #start}, or otherwise by a simulation. Any thread may call {@link #close}, which waits for the current step but not
- * for a pause.
+ * <p><b>Threads.</b> {@link #step} is called by one thread at a time: by the thread {@code paxos-storage-scrub} after
+ * {@link #start}, or otherwise by a simulation. Any thread may call {@link #close}. That method waits for the current
+ * step to finish, but cuts short a pause between steps.
  */
 public final class Scrubber implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
@@ -54,7 +54,7 @@ public final class Scrubber implements Closeable {
     /** Waits between steps. */
     @FunctionalInterface
     interface Pace {
-        /** {@return false, possibly early, if scrubbing should stop} */
+        /** {@return false if scrubbing should stop} In that case, the method may return before the time has passed. */
         boolean pause(long nanos);
     }
 
@@ -90,7 +90,7 @@ public final class Scrubber implements Closeable {
         started.execute(() -> run(schedule, this::pause));
     }
 
-    /** Scrubs until stopped. It starts with a pause, because recovery has just read all data. */
+    /** Scrubs until stopped. Scrubbing starts with a pause, because recovery has just read all data. */
     void run(Schedule schedule, Pace pace) {
         long interval = schedule.interval().toNanos();
         boolean goOn = pace.pause(interval);
@@ -116,7 +116,7 @@ public final class Scrubber implements Closeable {
     /**
      * Verifies the next piece.
      *
-     * @return the number of bytes checked; 0 if the round is over, in which case the next step starts a new one
+     * @return the number of bytes checked; 0 if the round is over, in which case the next step starts a new round
      */
     public long step() {
         if (round.isEmpty()) {

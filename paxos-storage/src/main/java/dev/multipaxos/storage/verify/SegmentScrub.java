@@ -11,8 +11,9 @@ import java.nio.channels.ClosedChannelException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a sealed segment, which is immutable up to the end offset in its successor's header. It uses direct I/O
- * where possible, so that it checks the disk itself and does not evict useful pages from the cache.
+ * Verifies a segment that is no longer written to. The next segment's header records where this segment's records end,
+ * and the data up to that offset never changes. The task uses direct I/O where possible, so that it checks the disk
+ * itself and does not evict useful pages from the cache.
  */
 final class SegmentScrub implements ScrubTask {
 

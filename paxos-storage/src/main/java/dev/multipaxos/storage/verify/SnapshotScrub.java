@@ -7,7 +7,10 @@ import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Verifies a snapshot while it is the latest. Its replacement by a newer one is delayed by at most one step. */
+/**
+ * Verifies a snapshot for as long as it is the group's latest snapshot. When a newer snapshot replaces it, the task
+ * ends at its next step, so the task delays the replacement by at most one step.
+ */
 final class SnapshotScrub implements ScrubTask {
     private final SnapshotStore store;
     private final SnapshotStore.Id id;

@@ -35,7 +35,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks that encrypted data is unreadable without its key, which keys are needed, and the errors for missing keys. */
+/**
+ * Checks that encrypted data is unreadable without its key. Also tests which keys the files need, and which errors a
+ * missing key causes.
+ */
 class EncryptionTest {
     private static final String SECRET = "a secret of the application";
 
@@ -305,7 +308,8 @@ class EncryptionTest {
             }
             storage.trim(1, 7, storage.durablePosition(), 0);
             int segments = used.journals().size() - used.spares().size();
-            while (used.journals().size() - used.spares().size() < segments + 2) { // the first spare is a new file
+            // the first preallocated segment is a new file
+            while (used.journals().size() - used.spares().size() < segments + 2) {
                 Stored.of(1, ++slot, 3_000).appendTo(storage);
                 storage.sync();
             }
@@ -342,7 +346,7 @@ class EncryptionTest {
         try (FileStorage storage = on(disk, keys)) {
             Fixture.start(storage);
             Snapshots.commit(storage, 1, 5, new byte[100_000]);
-            storage.idle(); // so that a mark covers all records
+            storage.idle(); // marks all records as durable
         }
         InspectionResults results = new InspectionResults();
         assertThat(FileStorage.inspect(disk, results)).isTrue();
@@ -394,13 +398,16 @@ class EncryptionTest {
         }
     }
 
-    /** An attacker with write access to the disk can fix the checksum, but cannot forge the record. */
+    /**
+     * An attacker with write access to the disk can change a record and recompute its checksum, but the changed record
+     * fails authentication.
+     */
     @ParameterizedTest
     @ValueSource(
             ints = {RecordLayout.SLOT_TO, RecordLayout.BODY_LENGTH, RecordLayout.BODY_LENGTH + 3, RecordLayout.BODY})
     void a_record_that_was_modified_without_the_key_is_reported_as_corrupt(int place) throws Exception {
         startAndAppend(keys, 2);
-        try (FileStorage storage = on(disk, keys)) { // so that a mark covers the record
+        try (FileStorage storage = on(disk, keys)) { // this restart marks the record as durable
             Fixture.start(storage);
             storage.idle();
         }

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that a hand-written key file is parsed leniently, and that errors name the line but never reveal a key. */
+/**
+ * Checks that a hand-written key file is parsed leniently, and that errors report the line number but never reveal a
+ * key.
+ */
 class KeyFileTest {
     private static final byte[] OLD = bytes(0xFB);
     private static final byte[] NEW = bytes(0x31);

@@ -55,7 +55,7 @@ class CrashEnumerationTest {
 
     private static final int GROUPS = 3;
 
-    /** One in this many recoveries is interrupted by a second crash, at each of its operations. */
+    /** For one in this many recoveries, the test also simulates a second crash at each operation of the recovery. */
     private static final int NESTED_EVERY = FULL ? 5 : 50;
 
     private static final CrashStates.Effort NESTED =
@@ -102,7 +102,7 @@ class CrashEnumerationTest {
         enumerate(1_000, PreallocationMode.NEVER, CrashEnumerationTest::rotate);
     }
 
-    /** Kills the process while a spare segment exists, so that the next process finds the spare. */
+    /** Kills the process while a spare (preallocated) segment exists, so that the next process finds the spare. */
     private static void rotate(StorageRun storageRun, Slots slots) throws StorageException {
         storageRun.begin();
         for (int i = 0; i < 3; i++) {
@@ -142,8 +142,8 @@ class CrashEnumerationTest {
     }
 
     /**
-     * Trims three groups that share segments. Records without a slot are appended again before each trim. After a
-     * restart, the storage trims records from before the restart.
+     * Trims three groups that share segments. Records without a slot are appended again before each trim. The workload
+     * also restarts the storage, and then trims records that were written before the restart.
      */
     private static void trim(StorageRun storageRun, Slots slots) throws StorageException {
         storageRun.begin();
@@ -193,8 +193,9 @@ class CrashEnumerationTest {
     }
 
     /**
-     * Kills the process in a segment that has been used twice before and whose tail has no mark. Then trims and reuses
-     * the segment once more.
+     * Kills the process while it writes to a file that has been used twice before. At that time, no mark (a journal
+     * position that is recorded as durable) covers the last records. The workload then trims the segment and reuses its
+     * file once more.
      */
     private static void reuseSegments(StorageRun storageRun, Slots slots) throws StorageException {
         storageRun.begin();
@@ -385,11 +386,11 @@ class CrashEnumerationTest {
      * The state that must be found after a crash.
      *
      * @param appended all records that may be found
-     * @param acknowledged the number of those records that must be found
+     * @param acknowledged how many of the appended records must be found
      * @param position the last journal position that the storage reported
      * @param storageId the storage id, or 0 if the storage has not reported it yet
      * @param bootCount the last boot count that the storage reported
-     * @param trimmed the lower and upper bounds of the trim point
+     * @param trimmed the lower and upper bounds of the slot up to which the groups have been trimmed
      * @param snapshot the snapshots that may be found
      * @param capacity the capacity of the disk, in bytes
      */
@@ -459,11 +460,12 @@ class CrashEnumerationTest {
      *
      * @param upToAtLeast the slot of the last acknowledged trim
      * @param upToAtMost the slot of the last requested trim
-     * @param restatedFrom the number of records that preceded the rewrite of the records without a slot
-     * @param groups the highest group that may have been trimmed once more
-     * @param restatedNow the same as {@code restatedFrom}, for the trim of those groups
-     * @param swept the number of records that preceded a compaction, whose slots apply to group 3 only; 0 if there was
-     *     none
+     * @param restatedFrom the number of records that had been appended before the last completed trim began. A trim
+     *     begins by appending the records without a slot again
+     * @param groups the highest group that the trim in progress may already have reached
+     * @param restatedNow the number of records that had been appended before the trim in progress began
+     * @param swept the number of records that had been appended before a compaction began; 0 if there was no
+     *     compaction. In a compaction, {@code upToAtLeast} and {@code upToAtMost} apply only to group 3
      */
     private record Trimmed(
             long upToAtLeast, long upToAtMost, int restatedFrom, int groups, int restatedNow, int swept) {
@@ -476,7 +478,8 @@ class CrashEnumerationTest {
      * The snapshots of group 1 that may be found.
      *
      * @param committed the slot of the last committed snapshot, or 0 if there is none
-     * @param begun the slot of a snapshot in progress, which may be found instead
+     * @param begun the slot of a snapshot that is being written. This snapshot may be found instead of the committed
+     *     snapshot
      */
     private record Snapshotted(long committed, long begun) {
         static byte[] content(long slot) {
@@ -495,7 +498,7 @@ class CrashEnumerationTest {
         private final SplittableRandom ids;
         private FileStorage storage;
         private ExpectedState last;
-        private int gone; // trimmed records that the last start did not find
+        private int gone; // the number of trimmed records that were not found at the last start
 
         StorageRun(
                 RecordedDisk disk,
@@ -551,7 +554,10 @@ class CrashEnumerationTest {
             checkSnapshot();
         }
 
-        /** Checks that a compaction applied to all groups or to none, and only after its copies were durable. */
+        /**
+         * Checks that a compaction took effect either for all groups or for none, and only after the records that it
+         * copied were durable.
+         */
         private void checkCompaction(List<Stored> found) {
             assertThat(storage.trimmedUpTo(2)).isZero();
             if (storage.trimmedUpTo(3) == 0) {
@@ -563,7 +569,10 @@ class CrashEnumerationTest {
             }
         }
 
-        /** {@return copies of group 2's records among the first records, with another kind to distinguish them} */
+        /**
+         * {@return copies of group 2's records among the first {@code records} records} The copies have a different
+         * kind, so that they can be distinguished from the originals.
+         */
         private List<Stored> copies(int records) {
             return last.appended().stream()
                     .limit(records)
@@ -635,7 +644,7 @@ class CrashEnumerationTest {
                     background.remove().run();
                 }
                 List<Stored> more = new ArrayList<>(last.appended());
-                more.add(record); // first, because an append that needs space syncs the earlier records
+                more.add(record); // add it before the append, which may sync the earlier records if it needs space
                 expect(last.with(more, last.acknowledged(), last.position()));
                 record.appendTo(storage);
             }

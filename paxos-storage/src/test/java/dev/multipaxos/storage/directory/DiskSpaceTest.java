@@ -20,7 +20,7 @@ import java.util.Queue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a disk that fills up and is freed again. */
+/** Tests a disk that fills up and later has free space again. */
 class DiskSpaceTest {
 
     private static final int RECORD_BYTES = 1_000;
@@ -142,7 +142,10 @@ class DiskSpaceTest {
         assertThat(Fixture.contents(disk)).isEqualTo(synced);
     }
 
-    /** The trimmed segment becomes a spare while another segment is being preallocated. */
+    /**
+     * The trimmed segment becomes a spare (a file that is ready for use as a new segment) while another segment is
+     * being preallocated.
+     */
     @Test
     void a_failed_preallocation_does_not_report_full_if_a_trimmed_segment_can_be_reused() throws StorageException {
         Queue<Runnable> background = new ArrayDeque<>();
@@ -190,7 +193,10 @@ class DiskSpaceTest {
         }
     }
 
-    /** Starts a storage that, without free space, can still fill the rest of its segment, a spare and the reserve. */
+    /**
+     * Starts a storage that has a spare segment and a reserve. Even if the disk has no free space, this storage can
+     * still fill the rest of its active segment, the spare and the reserve.
+     */
     private FileStorage withSpareAndReserve() throws StorageException {
         FileStorage storage = Fixture.on(disk).withSpaceWatermarks(2, 1);
         start(storage);

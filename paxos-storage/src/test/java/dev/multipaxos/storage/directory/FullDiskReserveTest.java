@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests a nearly empty storage while another program repeatedly uses up all free space. */
+/** Tests a storage with a nearly empty journal while another program repeatedly uses up all free space. */
 class FullDiskReserveTest {
 
     private static final int SEGMENT_BYTES = 2 * DiskReserve.MINIMAL_SEGMENT_BYTES;
@@ -77,7 +77,7 @@ class FullDiskReserveTest {
     void a_small_file_is_written_again_when_the_released_space_was_taken_first() throws StorageException {
         try (FileStorage storage = started()) {
             fillDisk();
-            disk.beforeNextForce = this::fillDisk; // The next fsync is that of the shortened reserve.
+            disk.beforeNextForce = this::fillDisk; // The next fsync comes right after the reserve is shortened.
             storage.trim(2, 1, 0, 0);
             assertThat(storage.trimmedUpTo(2)).isEqualTo(1);
         }

@@ -98,7 +98,10 @@ class GoldenTest {
         }
     }
 
-    /** The directory has a journal that uses two keys, and a snapshot. Like all encrypted files, they have format 2. */
+    /**
+     * The directory has a journal that uses two keys, and a snapshot. Like all encrypted files, the segments and the
+     * snapshot have format 2.
+     */
     @Test
     void an_encrypted_directory_opens(@TempDir Path temp) throws Exception {
         String target = System.getProperty(WRITE);
@@ -115,7 +118,7 @@ class GoldenTest {
     }
 
     private static void writeEncrypted(Path directory, Keys keys) throws StorageException {
-        for (String key : List.of("2025", "2026")) { // the second run copies the tail of the first
+        for (String key : List.of("2025", "2026")) { // the second run copies the last records of the first run
             keys.current = key;
             try (FileStorage storage = FileStorage.at(directory, keys).withSegmentBytes(Fixture.SEGMENT_BYTES)) {
                 int batches = Fixture.start(storage).size() / 2;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryDisk implements Disk {
     private static final int SECTOR_BYTES = 512;
 
-    /** Thrown by the operation at which the power fails, and by every one after it. */
+    /** Thrown by the operation at which the power fails, and by every later operation. */
     public static final class PowerLoss extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
@@ -173,7 +173,10 @@ public final class MemoryDisk implements Disk {
         return names.keySet().stream().filter(Segment::isName).toList();
     }
 
-    /** {@return the spare segments: those with no records under their current name and no position in their header} */
+    /**
+     * {@return the spare (preallocated) segments} A spare has no records that were written under its current name, and
+     * its header holds no journal position.
+     */
     public synchronized List<String> spares() {
         return journals().stream()
                 .filter(name -> {

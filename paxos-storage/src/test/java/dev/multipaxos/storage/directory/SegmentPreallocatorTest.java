@@ -20,7 +20,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests when the next segment is preallocated, how much space that needs, and the state after a failure. */
+/**
+ * Tests when the next segment is preallocated, how much space the preallocation needs, and which state a failed
+ * preallocation leaves.
+ */
 class SegmentPreallocatorTest extends SmallSegments {
 
     /** The outcome of a preallocation. */
@@ -31,7 +34,7 @@ class SegmentPreallocatorTest extends SmallSegments {
         THROWS
     }
 
-    /** Sets the watermarks so low that only a failed file creation marks the disk as full. */
+    /** Sets the thresholds for free space so low that only a failed file creation marks the disk as full. */
     @Override
     public FileStorage fresh() {
         return super.fresh().withSpaceWatermarks(2, 1);
@@ -46,7 +49,7 @@ class SegmentPreallocatorTest extends SmallSegments {
     }
 
     /**
-     * Trims the segment that formatting created, which is never reused.
+     * Trims the segment that formatting created. That segment is never reused.
      *
      * @return the segment that is active afterwards
      */
@@ -61,7 +64,7 @@ class SegmentPreallocatorTest extends SmallSegments {
     }
 
     /**
-     * Trims some segments, so that only the background work of that trim is pending.
+     * Trims some segments. Afterwards, the only pending background work is the work that this trim has scheduled.
      *
      * @return the first trimmed segment
      */
@@ -77,7 +80,8 @@ class SegmentPreallocatorTest extends SmallSegments {
     void a_spare_is_durable_with_its_full_size_before_it_is_needed() throws Exception {
         write(1, 2);
         setFreeBytes(
-                SEGMENT_BYTES + DiskReserve.SMALL_BYTES); // No space for a reserve, which would fsync the directory.
+                // Leave no space for a reserve, because creating it would fsync the directory.
+                SEGMENT_BYTES + DiskReserve.SMALL_BYTES);
         runBackgroundTasks();
         assertThat(disk.spares()).hasSize(1);
         assertThat(durable().bytes(disk.spares().get(0)).length).isEqualTo(SEGMENT_BYTES);

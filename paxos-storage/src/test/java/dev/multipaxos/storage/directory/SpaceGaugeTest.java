@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the watermarks for small volumes and for volumes of unknown size. */
+/**
+ * Tests the watermarks (the thresholds for low and exhausted disk space) for small volumes and for volumes of unknown
+ * size.
+ */
 class SpaceGaugeTest {
     private final MemoryDisk disk = new MemoryDisk();
     private final SpaceGauge gauge = new SpaceGauge(disk, 0, 0);

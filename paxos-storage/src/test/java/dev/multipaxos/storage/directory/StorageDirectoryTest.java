@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
 
-/** Tests the checks of a directory's identity and of its required files. */
+/** Tests how the storage checks the identity of a data directory and the presence of the required files. */
 class StorageDirectoryTest {
     private static final List<Stored> RECORDS = List.of(Stored.of(1, 1, 50), Stored.of(1, 2, 50));
 
@@ -35,7 +35,7 @@ class StorageDirectoryTest {
         return refusal(disk, NODE, FOUNDING);
     }
 
-    /** Returns the exception of a refused start, and checks that the start wrote no data. */
+    /** Starts a storage that must refuse to open. Checks that no data was written, and returns the exception. */
     private static StorageException refusal(MemoryDisk disk, int node, Bytes founding) {
         int writes = disk.writes;
         StorageException refused = Assertions.catchThrowableOfType(StorageException.class, () -> {
@@ -117,7 +117,7 @@ class StorageDirectoryTest {
         }
     }
 
-    /** This happens when the write of one half of the file is lost and the disk keeps the old data. */
+    /** The two copies in a file differ if the write of one copy is lost and the disk keeps the old data there. */
     @Test
     void two_intact_copies_that_differ_fail_the_start_whichever_is_older() throws Exception {
         for (int older : new int[] {0, 4096}) {

@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * The target of {@code bin/nightly fuzz} for the parsers of the small files and of the headers of the large files. Each
- * input is parsed both as a raw file and as a payload whose checksum was valid. Every build runs the seeds and the
- * earlier findings. {@link RotMatrixTest} covers corruption that a checksum detects.
+ * A fuzz target for {@code bin/nightly fuzz}. It tests the code that parses the small metadata files, and the code that
+ * parses the headers of the large files. Each input is parsed both as a raw file and as a payload that has already
+ * passed its checksum. Every build runs the seed inputs, and also the inputs that the fuzzer has found earlier. {@link
+ * RotMatrixTest} covers corruption that a checksum detects.
  */
 public final class FuzzedFilesTest {
 

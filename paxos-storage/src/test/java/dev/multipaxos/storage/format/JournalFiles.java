@@ -29,7 +29,10 @@ public final class JournalFiles {
         }
     }
 
-    /** {@return the offset of a batch in its segment, counting from 0; one past the last batch gives the end offset} */
+    /**
+     * {@return the offset of a batch in its segment} Batches are numbered from 0. For the number after the last batch,
+     * the result is the offset at which the batches end.
+     */
     public static int batch(MemoryDisk disk, String segment, int number) {
         int at = SegmentHeader.BYTES;
         for (int i = 0; i < number; i++) {
@@ -62,7 +65,10 @@ public final class JournalFiles {
         bytes.clear().putInt(at + length - RecordLayout.CRC_BYTES, crc);
     }
 
-    /** Rewrites the header of a segment with a valid checksum but a different description of the previous segment. */
+    /**
+     * Rewrites the header of a segment so that it describes the previous segment differently. The new header has a
+     * valid checksum.
+     */
     public static void rewritePredecessor(MemoryDisk disk, String segment, long previousSegment, int previousCrc)
             throws IOException {
         SegmentHeader was = header(disk, segment);

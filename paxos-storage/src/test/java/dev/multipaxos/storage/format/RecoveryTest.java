@@ -58,7 +58,8 @@ class RecoveryTest {
     }
 
     /**
-     * A segment's full size is durable before it is used, so a shorter file has lost data, possibly including marks.
+     * A segment's full size is durable before the segment is used, so a shorter file has lost data. The lost data may
+     * include marks, which are the stored journal positions that show which records were durable.
      */
     @Tag("long")
     @Test
@@ -143,7 +144,7 @@ class RecoveryTest {
         int[] last = lastBatch();
         MemoryDisk marked = Fixture.written(BATCHES);
         String first = marked.journals().get(0);
-        Fixture.contents(marked); // the start copies the last batch and writes a mark after it
+        Fixture.contents(marked); // recovery copies the last batch and writes a mark after it
         assertThat(marked.journals()).hasSize(2);
         for (String name : marked.journals()) {
             int end = name.equals(first) ? last[0] : SegmentHeader.BYTES + last[1] - last[0];
@@ -151,7 +152,10 @@ class RecoveryTest {
         }
     }
 
-    /** The batch describes no groups and the boot count is also in the manifest, so no information is lost. */
+    /**
+     * The empty batch describes no groups, and its boot count (the number of the run) is also stored in the manifest.
+     * No information is therefore lost with this batch.
+     */
     @Tag("long")
     @Test
     void corruption_of_the_empty_batch_of_the_first_run_loses_no_records() throws Exception {
@@ -262,7 +266,10 @@ class RecoveryTest {
         assertThat(damaged).isGreaterThan(50);
     }
 
-    /** {@return whether the file is the last segment, which may have a torn tail, or a spare} */
+    /**
+     * {@return whether the file is a preallocated segment or the last segment} The last segment may end with a torn
+     * write.
+     */
     private static boolean isUnused(byte[] bytes) {
         return endOfData(bytes) < bytes.length - 2000;
     }
@@ -561,7 +568,10 @@ class RecoveryTest {
                 .hasMessageContaining("format 1");
     }
 
-    /** The index splits a large batch into blocks, so the header after the corruption describes more than one block. */
+    /**
+     * The batch after the corruption is large, and the index splits it into several blocks. That batch's header
+     * therefore describes records in more than one block.
+     */
     @Test
     void a_reader_finds_the_records_after_corruption_even_if_their_batch_spans_several_blocks() throws Exception {
         MemoryDisk disk = new MemoryDisk();

@@ -39,9 +39,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Corrupts the files of a stopped storage in many ways. The next start must either find every record, or fail with a
- * message that names the file and the remedy. There is one exception, which {@code docs/internals/storage.md} states
- * and {@link Directory#expected} checks to the byte: corruption that removes the end of the last segment and all later
- * marks leaves the journal in an earlier state.
+ * message that states the file and the remedy. There is one exception. Recovery relies on marks, which are stored
+ * journal positions below which all data was durable. If corruption removes the end of the last segment together with
+ * all later marks, the journal returns to an earlier state. {@code docs/internals/storage.md} describes this exception,
+ * and {@link Directory#expected} computes exactly which changed bytes cause it.
  *
  * <p>{@code -Dstorage.enumeration=full} tries every byte of all directories.
  */
@@ -56,7 +57,7 @@ class RotMatrixTest {
     private enum Base {
         /** Closed cleanly, with a mark after the last batch. */
         CLOSED,
-        /** Killed. The last batch is synced but no mark follows it, and a spare segment exists. */
+        /** Killed. The last batch is synced but no mark follows it, and a preallocated segment exists. */
         KILLED,
         /** Trimmed and closed cleanly. */
         TRIMMED,
@@ -65,7 +66,10 @@ class RotMatrixTest {
         /** Trimmed, and killed while the last segments were reused files. */
         REUSED;
 
-        /** Creates a directory in its second run, with three segments. The trimmed variants have more. */
+        /**
+         * Creates a directory that has been opened twice and has three segments. The trimmed variants have more
+         * segments.
+         */
         Directory make(@Nullable Keys keys) throws IOException {
             Directory made = new Directory(keys);
             made.start();
@@ -155,7 +159,7 @@ class RotMatrixTest {
         final SortedMap<String, SegmentHeader> headers = new TreeMap<>(); // of the segments in use
         private final Map<String, Integer> ends = new TreeMap<>(); // end offsets of the sealed segments
         private long durable; // the end position of the journal
-        int passed; // failed starts that succeed with a tolerant visitor
+        int passed; // the number of starts that succeed only if the visitor tolerates corruption
         String last = "";
 
         Directory(@Nullable Keys keys) {
@@ -328,7 +332,10 @@ class RotMatrixTest {
             return expectedInLast(now, then, borders);
         }
 
-        /** The first changed batch and all later batches are discarded, unless a higher mark remains. */
+        /**
+         * Recovery discards the first changed batch and all later batches, unless a mark that covers the change
+         * remains.
+         */
         private int expectedInLast(byte[] now, byte[] then, List<Integer> borders) {
             ByteBuffer bytes = records(last);
             long origin = Objects.requireNonNull(headers.get(last)).logicalStart() - SegmentHeader.BYTES;
@@ -360,7 +367,10 @@ class RotMatrixTest {
         }
     }
 
-    /** {@return the number of records that a start finds, all unchanged, or {@link #STOPS} if it fails} */
+    /**
+     * {@return the number of records that a start finds, or {@link #STOPS} if the start fails} The records that are
+     * found must be unchanged.
+     */
     private static int start(Directory directory, SortedMap<String, byte[]> files, String what) {
         RecordedDisk disk = new RecordedDisk(files);
         SplittableRandom ids = new SplittableRandom(what.hashCode());
@@ -379,7 +389,10 @@ class RotMatrixTest {
         }
     }
 
-    /** Drops trimmed records, which may reappear if an older manifest is restored before their files are deleted. */
+    /**
+     * Removes the trimmed records from the list. These records may reappear if an older manifest is restored before
+     * their segments are deleted.
+     */
     private static List<Stored> withoutTrimmed(Directory directory, List<Stored> found) {
         int count = directory.trimmed.size();
         boolean again =
@@ -388,8 +401,9 @@ class RotMatrixTest {
     }
 
     /**
-     * Starts with a visitor that tolerates corruption, after one file has changed. Unless the start fails, each record
-     * below a mark must be found or be reported as lost. The records that are found must be unchanged and in order.
+     * Starts the storage after one file has been changed, and uses a visitor that tolerates corruption. Unless the
+     * start fails, each record below a mark must be found or be reported as lost. The records that are found must be
+     * unchanged and in order.
      *
      * @return whether the start succeeded
      */
@@ -481,7 +495,10 @@ class RotMatrixTest {
                 .isGreaterThan(stopped * 9 / 10);
     }
 
-    /** A normal build only samples runs of zeros, and checks every byte of only one directory. */
+    /**
+     * A normal build checks every byte in only one directory. Within long sequences of zeros, it checks only a sample
+     * of the bytes.
+     */
     private static int stride(Kind kind, byte[] bytes, int at) {
         int end = Math.min(at + 32, bytes.length);
         boolean empty = Arrays.equals(bytes, at, end, new byte[32], 0, end - at);
@@ -616,7 +633,10 @@ class RotMatrixTest {
         assertThat(stopped).isGreaterThan(20);
     }
 
-    /** A host that saw the corruption report but not the removal of the group would start the group again. */
+    /**
+     * The group must stay marked as removed. Otherwise a host would receive a corruption report for the group without
+     * knowing of its removal, and would start the group again.
+     */
     @Test
     void a_removed_group_stays_marked_while_corruption_refers_to_it_and_is_forgotten_afterwards() throws Exception {
         Directory directory = new Directory(null);
@@ -657,7 +677,7 @@ class RotMatrixTest {
         }
     }
 
-    /** Only the higher boot count in the journal reveals that the manifest is stale. */
+    /** The only sign that the manifest is stale is that the journal has a higher boot count (number of starts). */
     @Test
     void a_stale_manifest_with_the_same_segments_does_not_restore_an_old_boot_count() throws Exception {
         Directory directory = new Directory(null);

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that reading a corrupted snapshot file returns its content or fails with {@code DAMAGED}, never other bytes.
+ * Checks that reading a corrupted snapshot file either returns the original content or fails with {@code DAMAGED}. A
+ * read must never return other bytes.
  */
 class SnapshotRotTest {
     private static final int BYTES = 2 * SnapshotLayout.CHUNK_BYTES + 1234;

@@ -136,8 +136,8 @@ class FileSnapshotsTest {
     }
 
     /**
-     * Both snapshots exist after a crash before the older one was deleted, or after a run that found the newer one
-     * corrupt.
+     * Both snapshots exist at startup in two cases: the process crashed before the older snapshot was deleted, or the
+     * previous run found the newer snapshot corrupt.
      */
     @Test
     void a_start_keeps_the_older_snapshot_until_the_newer_one_has_been_read_completely() throws Exception {

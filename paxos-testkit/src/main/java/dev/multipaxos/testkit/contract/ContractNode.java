@@ -20,8 +20,9 @@ import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /**
- * A test node that sends its id in the handshake, admits any peer that does the same (0 means a client), and records
- * all events and contract violations. Tests wait on its monitor, which every event notifies.
+ * A test node that records all events and contract violations. The node sends its id in the handshake, and admits any
+ * peer that also sends its own id. The id 0 stands for a client. Tests wait on this object's monitor, which is notified
+ * on every event.
  */
 final class ContractNode implements Receiver {
 
@@ -85,7 +86,7 @@ final class ContractNode implements Receiver {
         admits = nodes;
     }
 
-    /** Sets the response sent to rejected nodes from now on. It must satisfy {@link #isDeclining}. */
+    /** Sets the response that rejected nodes receive from now on. The response must satisfy {@link #isDeclining}. */
     void declineWith(Bytes answer) {
         declining = answer;
     }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 public abstract class DurableReadContract {
 
-    /** The storages of the running test. */
+    /** The storage instances that the running test has opened. */
     final StorageBench bench = new StorageBench();
 
     DurableReadContract() {}
@@ -39,8 +39,9 @@ public abstract class DurableReadContract {
     protected abstract StoragePlace newPlace() throws Exception;
 
     /**
-     * Returns the size of the largest record in these tests, head and body together. The default is 4 MiB. A node needs
-     * its value size limit plus a few hundred bytes.
+     * Returns the size of the largest record in these tests, head and body together. The default is 4 MiB. For use in a
+     * node, a storage must support records as large as the node's limit on the size of a value, plus a few hundred
+     * bytes.
      *
      * @return the size in bytes, at least 64 KiB
      */
@@ -145,7 +146,10 @@ public abstract class DurableReadContract {
         }
     }
 
-    /** Reads like a node that catches up a follower: each read continues after the last slot of the previous one. */
+    /**
+     * Reads in the same way as a node that helps a follower to catch up: each read begins after the last slot that the
+     * previous read covered.
+     */
     private static Map<Long, StoredRecord> readThrough(Started started, long first, long last, long maxBytes)
             throws Exception {
         Map<Long, StoredRecord> latest = new TreeMap<>();

@@ -47,8 +47,8 @@ import org.junit.jupiter.api.Timeout;
  * }</pre>
  *
  * <p>Override {@link StoragePlace#crash} to simulate a power loss and {@link StoragePlace#breakDevice} to simulate a
- * device failure. Otherwise the tests that need them are reported as aborted. Each failure message begins with the rule
- * of the contract that was violated.
+ * device failure. If you do not override these methods, the tests that need them are reported as aborted. Each failure
+ * message begins with the rule of the contract that was violated.
  */
 @Timeout(120)
 public abstract class DurableStorageContract extends DurableTrimContract {

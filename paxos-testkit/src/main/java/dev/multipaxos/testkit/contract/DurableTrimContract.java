@@ -23,8 +23,8 @@ public abstract class DurableTrimContract extends DurableReadContract {
     DurableTrimContract() {}
 
     /**
-     * Returns the segment size, which limits how much of a fully obsolete journal may remain after a trim. The default
-     * is 256 KiB.
+     * Returns the size of the storage's segments (journal files). The tests use this size to limit how much data may
+     * remain after a trim that makes the whole journal obsolete. The default is 256 KiB.
      *
      * @return the size in bytes
      */
@@ -48,7 +48,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         return written;
     }
 
-    /** Appends the records that belong to no slot again, as a node does before a trim. */
+    /** Appends fresh copies of the records that belong to no slot, as a node does before a trim. */
     private static List<StoredRecord> restate(Started started, int group) throws Exception {
         List<StoredRecord> restated = List.of(
                 StoredRecord.of(group, 1, 60).over(0, 0),
@@ -61,7 +61,10 @@ public abstract class DurableTrimContract extends DurableReadContract {
         return records.get(records.size() - 1).slotTo();
     }
 
-    /** Asserts that all needed records were found, and that all records found were written, in the same order. */
+    /**
+     * Asserts that all needed records were found. Also asserts that only written records were found, in the order in
+     * which they were written.
+     */
     private static void assertLeft(
             List<StoredRecord> written, Predicate<StoredRecord> needed, List<StoredRecord> found, String rule) {
         List<StoredRecord> rest = new ArrayList<>(found);

@@ -35,12 +35,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the guarantees of {@link SnapshotStore}. To verify the snapshots of your own storage, extend this class in
- * addition to {@link DurableStorageContract}, with the same storage locations.
+ * Tests the guarantees of {@link SnapshotStore}. To verify the snapshots of your own storage, write a subclass of this
+ * class in addition to your subclass of {@link DurableStorageContract}. Both subclasses use the same kind of storage
+ * location.
  *
  * <p>Some tests need a location that can simulate a power loss ({@link StoragePlace#crash}), a failed snapshot write
- * ({@link StoragePlace#failNextSnapshot}) or corruption ({@link StoragePlace#damageSnapshot}). If it cannot, they are
- * reported as aborted. Each failure message begins with the rule of the contract that was violated.
+ * ({@link StoragePlace#failNextSnapshot}) or corruption ({@link StoragePlace#damageSnapshot}). If the location cannot
+ * simulate a fault, the tests that need that fault are reported as aborted. Each failure message begins with the rule
+ * of the contract that was violated.
  */
 @Timeout(120)
 public abstract class SnapshotStoreContract {

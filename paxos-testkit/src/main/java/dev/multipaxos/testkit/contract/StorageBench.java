@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.function.Executable;
 
-/** The storages that one test has opened. */
+/** The storage instances that one test has opened. */
 final class StorageBench {
     static final int NODE = 7;
     static final Bytes FOUNDING = Bytes.utf8("three founders, and how many slots may be open");
@@ -73,10 +73,13 @@ final class StorageBench {
         return start(place);
     }
 
-    /** Simulates a power loss and starts a new storage. The old one is not closed, as if its process had died. */
+    /**
+     * Simulates a power loss and starts a new storage instance. The old instance is not closed, as if its process had
+     * died.
+     */
     Started crash(Started before, StoragePlace place) throws Exception {
         place.crash();
-        // Remove it only after the crash, so that it is still closed if the crash aborts the test.
+        // Remove the storage from the list only now. If crash() aborts the test, the storage must still be closed.
         opened.remove(before.storage());
         return start(place);
     }

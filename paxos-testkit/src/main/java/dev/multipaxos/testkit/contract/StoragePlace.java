@@ -7,10 +7,10 @@ import org.junit.jupiter.api.Assumptions;
 @FunctionalInterface
 public interface StoragePlace {
     /**
-     * Creates a storage over the data in this location. An in-memory storage, which holds its own data, may be returned
-     * again on every call.
+     * Creates a storage instance that uses the data in this location. An in-memory storage holds its data itself, so in
+     * that case every call may return the same instance.
      *
-     * @return a storage, not opened by this call
+     * @return the storage; this call does not open it
      * @throws Exception if it cannot be created
      */
     DurableStorage storage() throws Exception;
@@ -25,8 +25,8 @@ public interface StoragePlace {
     }
 
     /**
-     * Makes the device of the open storage fail, so that its next {@code sync}, or the {@code append} before it,
-     * throws.
+     * Makes the device of the open storage fail. The storage must then throw an exception, either from its next {@code
+     * sync} or from the {@code append} that precedes that sync.
      *
      * @throws Exception if the fault cannot be injected
      */
@@ -35,7 +35,7 @@ public interface StoragePlace {
     }
 
     /**
-     * Makes the next snapshot write or commit in the open storage fail. Later ones succeed.
+     * Makes the next snapshot write or commit in the open storage fail. Later writes and commits succeed.
      *
      * @throws Exception if the fault cannot be injected
      */
@@ -44,7 +44,7 @@ public interface StoragePlace {
     }
 
     /**
-     * Makes reads of snapshot content in the open storage fail, or succeed again. The stored data does not change.
+     * Sets whether reads of snapshot content fail in the open storage. The stored data does not change.
      *
      * @param fail whether reads fail from now on
      * @throws Exception if the fault cannot be injected

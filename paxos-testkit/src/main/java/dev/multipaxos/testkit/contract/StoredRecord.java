@@ -10,10 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** A record as a visitor sees it; its body is a function of its slot, size and version. */
+/** A record as a visitor sees it. The record's body is computed from its slot, size and version. */
 record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body) {
 
-    /** The padding in the backing arrays before and after the bytes passed to the storage. */
+    /** The bytes that are passed to the storage lie inside a larger array, with this much padding on each side. */
     private static final int MARGIN_BYTES = 3;
 
     static StoredRecord of(int group, long slot, int bytes) {
@@ -30,7 +30,10 @@ record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body)
         return new StoredRecord(group, kind, from, to, body);
     }
 
-    /** Appends the record in two parts, each in the middle of a larger array, like the parts of a frame. */
+    /**
+     * Appends the record in two parts. Each part lies in the middle of a larger array, as the parts of a network frame
+     * do.
+     */
     void appendTo(DurableStorage storage) throws StorageException {
         int cut = body.length() / 3;
         appendTo(storage, inLargerArray(0, cut), inLargerArray(cut, body.length() - cut));
@@ -69,7 +72,7 @@ record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body)
         assertEquals(expected.size(), found.size(), rule + ": the number of records");
     }
 
-    /** Asserts that the records found are a prefix of those appended. */
+    /** Asserts that the records that were found are a prefix of the records that were appended. */
     static void assertPrefix(List<StoredRecord> found, List<StoredRecord> appended, String rule) {
         for (int i = 0; i < found.size(); i++) {
             if (i >= appended.size()) {

@@ -1,4 +1,7 @@
-/** Contract tests for {@code DurableStorage} and {@code Transport}. Extend one to verify your own implementation. */
+/**
+ * Contract tests for {@code DurableStorage} and {@code Transport}. To verify your own implementation, extend the
+ * matching contract class.
+ */
 @NullMarked
 package dev.multipaxos.testkit.contract;
 

@@ -14,17 +14,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds edges for reads that found a register absent, if the register was absent during several intervals. Such a read
- * does not identify its interval. The only constraint is that it cannot lie between a write and the next deletion.
- * Trying every choice would take exponential time, so an edge is added only where the other edges force it. This may
- * miss an anomaly but never reports a false one.
+ * Adds dependency edges for reads that found no value in a register. This class handles registers that had no value
+ * during several intervals, so the result of a read does not show in which interval the read took place. The only
+ * constraint is that the read cannot lie between a write and the next deletion. Trying every possible interval for
+ * every read would take exponential time, so an edge is added only where the existing edges force it. As a result, the
+ * check may miss an anomaly, but it never reports a false anomaly.
  */
 final class AbsentReads {
 
     private static final long STEPS_LEAST = 1_000_000;
     private static final long PASSES_MAX = 16;
 
-    /** An interval in which a register had a value, from the writing transaction to the deleting one. */
+    /**
+     * An interval in which a register had a value. It starts at the transaction that wrote the value and ends at the
+     * transaction that deleted the key.
+     */
     record Presence(int writer, int deleter) {}
 
     private record Absence(Seen read, List<Presence> presences) {}
@@ -42,8 +46,9 @@ final class AbsentReads {
     }
 
     /**
-     * Adds the forced edges. It tries a candidate order and examines only the reads that this order does not explain.
-     * With correct timestamps there are no such reads.
+     * Adds the edges that the existing edges force. The method builds a candidate order of the transactions and
+     * examines only the reads that this order does not explain. If the timestamps are correct, the order explains every
+     * read.
      */
     void addEdges(Graph graph) {
         stepsLeft = STEPS_LEAST + PASSES_MAX * graph.size();
@@ -120,8 +125,8 @@ final class AbsentReads {
     }
 
     /**
-     * Returns each node's position in a topological order, with ties broken by timestamp, or null if the graph has a
-     * cycle.
+     * Returns each node's position in a topological order, in which ties are broken by timestamp. Returns null if the
+     * graph has a cycle.
      */
     private int @Nullable [] places(Graph graph) {
         int[] waitsFor = new int[graph.nodes()];

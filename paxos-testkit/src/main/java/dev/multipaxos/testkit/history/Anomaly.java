@@ -7,22 +7,26 @@ import java.util.List;
  * The reason why the {@link TransactionChecker} rejects a history.
  *
  * @param kind the kind of anomaly
- * @param needs the weakest order under which this is an anomaly; {@link Order#ANY} if it is an anomaly regardless of
- *     when the transactions ran
- * @param transactions the transactions involved; for a cycle, in the order of its edges
+ * @param needs the weakest ordering requirement that the anomaly violates. The value is {@link Order#ANY} if the
+ *     anomaly does not depend on when the transactions ran.
+ * @param transactions the transactions involved. If the anomaly is a cycle, they are listed in the order of the cycle's
+ *     edges.
  * @param message a human-readable description, in which {@code T7} is the transaction at index 7 of the history
  */
 public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactions, String message) {
 
     private static final int SHOWN_MAX = 12;
 
-    /** The kinds of anomaly. The names that start with G are Adya's. */
+    /** The kinds of anomaly. The names that start with G come from Adya's classification of isolation anomalies. */
     public enum Kind {
         /** A cycle of write-write dependencies. */
         G0("G0, a cycle of writes"),
         /** A read returns a write of an aborted transaction. */
         G1A("G1a, a read of an aborted write"),
-        /** A read returns a write that was not another transaction's final write to that key. */
+        /**
+         * A read returns an intermediate write: the writer was another transaction, which then wrote to the same key
+         * again.
+         */
         G1B("G1b, a read of an intermediate state"),
         /** A cycle of write-read and write-write dependencies. */
         G1C("G1c, a cycle of writes and reads"),
@@ -33,7 +37,8 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
         /** A cycle with several anti-dependencies (missed writes), such as write skew or a long fork. */
         G2("G2, a cycle with several missed writes"),
         /**
-         * Neither of two reads of a list is a prefix of the other, or a read has a transaction's appends out of order.
+         * Two reads of a list disagree, so that neither result is a prefix of the other. This kind also covers a read
+         * that returns one transaction's appends in the wrong order.
          */
         INCOMPATIBLE_ORDER("incompatible order"),
         /** A read returns an element or value that no transaction wrote to that key. */
@@ -44,9 +49,15 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
         OWN_WRITES("a read that contradicts the transaction's own writes"),
         /** A read differs from the value that a replay in timestamp order produces. */
         WRONG_READ("a read that the timestamps do not explain"),
-        /** Two writing transactions share a timestamp, and one writes a key that the other reads or writes. */
+        /**
+         * Two transactions that both write have the same timestamp, and one of them writes a key that the other reads
+         * or writes.
+         */
         EQUAL_TIMESTAMPS("a conflict at one timestamp"),
-        /** A transaction ended before another began, but its timestamp does not order it first. */
+        /**
+         * One transaction ended before a second transaction began, but the timestamps do not put the first before the
+         * second.
+         */
         TIMESTAMP_ORDER("timestamps out of order");
 
         private final String title;
@@ -65,7 +76,10 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
         transactions = List.copyOf(transactions);
     }
 
-    /** {@return whether this is an anomaly only because a transaction ended before one of another client began} */
+    /**
+     * {@return whether this is an anomaly only because one client's transaction ended before another client's
+     * transaction began}
+     */
     public boolean needsRealTime() {
         return needs == Order.REAL_TIME;
     }
@@ -81,7 +95,10 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
         return message;
     }
 
-    /** {@return the list formatted for a message; of a long list only the end is shown, because reads differ there} */
+    /**
+     * {@return the list, formatted for a message; if the list is long, only its end is shown, because reads differ at
+     * the end}
+     */
     static String shown(List<?> elements) {
         int hidden = elements.size() - SHOWN_MAX;
         return hidden <= 1

@@ -11,9 +11,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations that may come next in the order built by a {@link Search}: those not yet in it that were invoked
- * before the earliest pending return. Operations are numbered. Those that <i>must</i> be in the order (required) come
- * first, then those that <i>may</i> be (optional), each in invocation order.
+ * Tracks which operations may come next in the order that a {@link Search} builds. A <i>required</i> operation must
+ * appear in the order, and an <i>optional</i> operation may be left out. An operation may come next if it is not yet in
+ * the order and was invoked before any of the remaining required operations returned. Operations are numbered: first
+ * the required operations, then the optional operations. Within each group, the numbers follow the order of invocation.
  */
 final class Candidates<C, R extends @Nullable Object> {
 
@@ -23,12 +24,14 @@ final class Candidates<C, R extends @Nullable Object> {
     private final int must; // the number of required operations
     private final int[] returnRank; // per required operation: its rank by return time
     private final long[] returns; // return times, by rank
-    private final int[] twin; // per optional operation: the previous one with an equal command, or NONE
+    // for each optional operation: the previous optional operation with an equal command, or NONE
+    private final int[] twin;
 
     private final long[] deadlines; // the latest execution times of the optional operations, sorted
 
-    // The operations not yet in the order: the required ones by number, the required ones by return rank, and the
-    // optional ones by number minus `must`.
+    // Three lists of the operations that are not yet in the order. The first holds the numbers of the required
+    // operations, and the second holds their ranks by return time. The third holds the numbers of the optional
+    // operations, each reduced by `must`.
     private final Chain requiredLeft;
     private final Chain openReturns;
     private final Chain optionalLeft;
@@ -37,7 +40,8 @@ final class Candidates<C, R extends @Nullable Object> {
     private final long[] mustTaken;
     private final long[] mayTaken;
 
-    private final long[] latestCalls; // index n: the latest invocation among the first n in the order
+    // at index n: the latest invocation time among the first n operations in the order
+    private final long[] latestCalls;
     private int count; // the length of the order
 
     Candidates(List<Operation<C, R>> all, Set<Long> excused) {
@@ -95,7 +99,10 @@ final class Candidates<C, R extends @Nullable Object> {
         return requiredLeft.first() == must;
     }
 
-    /** {@return the earliest return of a required operation not yet in the order, or {@link Operation#NEVER}} */
+    /**
+     * {@return the earliest return time among the required operations that are not yet in the order, or {@link
+     * Operation#NEVER} if none remain}
+     */
     long firstReturn() {
         int rank = openReturns.first();
         return rank == must ? Operation.NEVER : returns[rank];
@@ -126,8 +133,8 @@ final class Candidates<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns the next usable optional operation. Among equal commands, the earliest invocation is used first, because
-     * it can substitute for the others.
+     * Returns the next usable optional operation. If several operations have equal commands, the operation that was
+     * invoked earliest is used first, because it can substitute for any of the later operations.
      */
     private int may(int first) {
         int i = first;
@@ -141,12 +148,18 @@ final class Candidates<C, R extends @Nullable Object> {
         return (mayTaken[may >>> 6] & 1L << may) != 0;
     }
 
-    /** {@return whether the optional operation would have had to precede one that is already in the order} */
+    /**
+     * {@return whether it is too late to add the optional operation, because it would have to precede an operation that
+     * is already in the order}
+     */
     private boolean isLate(int may) {
         return operations.get(must + may).executedBy() < latestCalls[count];
     }
 
-    /** {@return whether placing this operation next might exclude an optional one that cannot come after it} */
+    /**
+     * {@return whether placing the given operation next might rule out an optional operation, because the optional
+     * operation could only come earlier}
+     */
     boolean excludes(int number) {
         long call = operations.get(number).invokedAt();
         int ended = Arrays.binarySearch(deadlines, call);
@@ -178,7 +191,7 @@ final class Candidates<C, R extends @Nullable Object> {
         }
     }
 
-    /** Undoes the last {@link #take} that was not undone. */
+    /** Undoes the most recent {@link #take} that is still in effect. */
     void putBack(int number) {
         count--;
         if (number < must) {
@@ -192,14 +205,14 @@ final class Candidates<C, R extends @Nullable Object> {
         }
     }
 
-    /** {@return how many words of {@link #mustTaken} are full} */
+    /** {@return the number of leading words of {@link #mustTaken} in which every bit is set} */
     int fullWords() {
         return requiredLeft.first() >>> 6;
     }
 
     /**
-     * Returns the words of the bit set from the first word that is not full to the last word that is not empty. Nearly
-     * all operations lie outside this range.
+     * Returns part of the bit set of required operations that are in the order. The part starts at the first word that
+     * is not full and ends at the last word that is not empty. Nearly all operations lie outside this range.
      */
     long[] mustTaken() {
         int from = Math.min(fullWords(), mustTaken.length);
@@ -210,7 +223,10 @@ final class Candidates<C, R extends @Nullable Object> {
         return Arrays.copyOfRange(mustTaken, from, to);
     }
 
-    /** {@return the optional operations in the order, except those that could no longer be added anyway} */
+    /**
+     * {@return a bit set of the optional operations that are in the order; an operation is omitted if it would now be
+     * too late to add it anyway}
+     */
     long[] mayTaken() {
         long[] words = mayTaken.clone();
         for (int i = 0; i < words.length; i++) {

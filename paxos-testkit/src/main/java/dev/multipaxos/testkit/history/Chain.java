@@ -18,12 +18,12 @@ final class Chain {
         }
     }
 
-    /** {@return the first remaining number, or n} */
+    /** {@return the first remaining number, or n if the list is empty} */
     int first() {
         return next[next.length - 1];
     }
 
-    /** {@return the next remaining number, or n} */
+    /** {@return the next remaining number, or n at the end of the list} */
     int after(int i) {
         return next[i];
     }

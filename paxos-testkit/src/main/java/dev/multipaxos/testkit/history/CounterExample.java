@@ -10,33 +10,40 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shrinks a non-linearizable history to a readable size without introducing false violations. The history is cut at the
- * first return that no order gets past. Then as many operations as possible are <i>excused</i>: their results are
- * ignored, and each may have been executed before its return or never. Excusing only permits more orders.
+ * earliest time at which an operation returns and no order can explain the results so far. Then as many operations as
+ * possible are <i>excused</i>. The result of an excused operation is ignored, and the search may assume either that the
+ * operation was executed before it returned or that it was never executed. Excusing an operation can only permit more
+ * orders, so it cannot create a violation.
  *
- * <p>If that makes the search too expensive, the operations are assumed to have been executed and only their results
- * are ignored. This is cheaper for long histories, but more expensive for short histories with many clients.
+ * <p>If allowing both cases makes the search too expensive, the search assumes that the excused operations were
+ * executed, and ignores only their results. This fallback is cheaper for long histories, but more expensive for short
+ * histories with many clients.
  *
- * <p>The remaining operations have results that no order explains. Operations are never simply removed, because that
- * could invalidate a result that they explained.
+ * <p>The operations that are not excused have results that no order explains. An operation is never simply removed from
+ * the history, because its effect may be needed to explain the result of another operation.
  */
 final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Object> {
 
     private static final int SHOWN_MAX = 20;
 
-    /** One attempt may use the remaining steps divided by this number, so that some are always left for the next. */
+    /**
+     * The step limit of one attempt is the number of remaining steps divided by this constant. Some steps are therefore
+     * always left for the next attempt.
+     */
     private static final int ATTEMPTS = 10;
 
     private final Specification<S, C, R> specification;
     private final Object partition;
     private List<Operation<C, R>> blamed;
-    private final List<Operation<C, R>> all; // the operations invoked before the last return of a blamed operation
+    // the operations that were invoked before all operations in `blamed` had returned
+    private final List<Operation<C, R>> all;
     private final long end;
     private long stepsLeft;
     private boolean wereExecuted; // Whether the proof had to assume that the excused operations were executed.
 
     /**
-     * Creates a counterexample for the operations of one partition, in which no order gets past the return at {@code
-     * end}.
+     * Creates a counterexample from the operations of one partition. An operation returns at time {@code end}, and no
+     * order can explain the results up to that time.
      */
     CounterExample(
             Specification<S, C, R> specification,
@@ -81,7 +88,7 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
         return operations.stream().map(Operation::id).collect(Collectors.toSet());
     }
 
-    /** Returns operations reported as not executed that would explain the history if they had been executed. */
+    /** Returns operations that were reported as not executed, but whose execution would explain the history. */
     private List<Operation<C, R>> phantoms() {
         List<Operation<C, R>> failed =
                 all.stream().filter(Operation::isNotExecuted).toList();
@@ -103,8 +110,9 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     // ---- minimization ----
 
     /**
-     * Keeps as few as possible of the operations that returned nearest to the end, then tries to drop ever smaller
-     * chunks of them, down to single operations.
+     * Excuses as many operations as possible. The first pass keeps the operations that returned nearest to {@code end},
+     * using as few as still show the violation. The second pass tries to excuse chunks of the kept operations, and
+     * halves the chunk size until each chunk is a single operation.
      */
     private void excuse() {
         List<Operation<C, R>> nearest = nearest();

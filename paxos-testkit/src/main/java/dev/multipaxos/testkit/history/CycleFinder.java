@@ -15,7 +15,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds and describes the shortest cycle of the most severe kind in a graph. It always decides whether a cycle exists.
+ * Finds the most severe kind of cycle in a graph, and describes the shortest cycle of that kind. The search has a step
+ * limit, but the limit never prevents this class from determining whether a cycle exists.
  */
 final class CycleFinder {
 
@@ -23,8 +24,8 @@ final class CycleFinder {
     private static final Set<Cause> WRITES = EnumSet.of(Cause.WRITE_WRITE, Cause.TIME, Cause.ONWARD);
     private static final Set<Cause> NONE_MISSED = EnumSet.complementOf(EnumSet.of(Cause.READ_WRITE));
 
-    // Finding the shortest cycle needs a search from every node. In a large component that costs too much, so the best
-    // cycle found within these limits is used.
+    // Finding the shortest cycle needs a search from every node. Those searches cost too much in a large strongly
+    // connected component, so the finder uses the best cycle that it finds within these limits.
     private static final long STEPS_LEAST = 1_000_000;
     private static final long PASSES_MAX = 8;
 
@@ -33,7 +34,7 @@ final class CycleFinder {
     private final Cause opening;
     private final Set<Cause> others;
 
-    private final int[] searchedFrom; // 1 + the start node of the last search that reached a node
+    private final int[] searchedFrom; // for each node: 1 + the start node of the last search that reached it
     private final int[] length; // the distance from that start, in transactions
     private final @Nullable DependencyEdge[] reachedBy;
     private long steps;
@@ -72,8 +73,9 @@ final class CycleFinder {
     }
 
     /**
-     * Returns the shortest cycle that is found within the step limit. Unless the cycle must have exactly one
-     * anti-dependency, the first search that leaves its start node finds a cycle within the limit.
+     * Returns the shortest cycle that is found within the step limit. The first search that can follow an edge out of
+     * its start node always finds a cycle within the limit. The exception is a search for a cycle with exactly one
+     * anti-dependency, which may find no cycle.
      */
     private List<DependencyEdge> shortest() {
         Deque<Integer> starts = new ArrayDeque<>();
@@ -90,14 +92,17 @@ final class CycleFinder {
                 if (!cycle.isEmpty()) {
                     best = cycle;
                     cycle.forEach(dependencyEdge ->
-                            starts.addFirst(dependencyEdge.from)); // the faulty transaction is among these
+                            starts.addFirst(dependencyEdge.from)); // the faulty transaction is on this cycle
                 }
             }
         }
         return best;
     }
 
-    /** Searches breadth first. A junction does not add to the length, so it goes to the front of the queue. */
+    /**
+     * Searches breadth first. A junction (a node that is not a transaction) does not add to the length of a path, so
+     * junctions go to the front of the queue.
+     */
     private List<DependencyEdge> from(int start, int shorterThan) {
         Deque<Integer> queue = new ArrayDeque<>();
         queue.add(start);
@@ -132,7 +137,7 @@ final class CycleFinder {
         return List.of();
     }
 
-    /** {@return the edges of the cycle that start at transactions} */
+    /** {@return the edges of the cycle, omitting the edges that start at a junction} */
     private List<DependencyEdge> closedBy(DependencyEdge last) {
         List<DependencyEdge> cycle = new ArrayList<>();
         DependencyEdge dependencyEdge = last;

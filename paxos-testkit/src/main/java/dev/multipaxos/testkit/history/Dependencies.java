@@ -8,8 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a history without trusting its claimed order, following Kingsbury and Alvaro's Elle. Each key contributes
- * dependency edges, time contributes more, and any cycle is an anomaly.
+ * Checks a history without trusting the order that the database claims. The method follows Elle, the checker by
+ * Kingsbury and Alvaro. The check builds a graph of the transactions. Some edges come from the reads and writes of each
+ * key, and others come from the times at which the transactions ran. Any cycle in the graph is an anomaly.
  */
 final class Dependencies {
 
@@ -21,7 +22,7 @@ final class Dependencies {
         List<RegisterEdges> registers = new ArrayList<>();
         for (KeyHistory key : history.keys()) {
             if (!key.isList) {
-                // This may throw, so it must run before any anomaly is returned.
+                // This constructor may throw, so it must run before any anomaly is returned.
                 registers.add(new RegisterEdges(history, key, graph, absentReads));
             }
         }
@@ -60,8 +61,9 @@ final class Dependencies {
     }
 
     /**
-     * Adds the time edges. Each transaction's end is a junction with edges to the next end and to the transactions that
-     * begin before that next end. This takes three edges per transaction.
+     * Adds the time edges. The end of each transaction is represented by a junction, which is an auxiliary node of the
+     * graph. The junction has an edge to the junction of the next transaction to end. It also has an edge to each
+     * transaction that begins between those two ends. The graph therefore needs three time edges per transaction.
      */
     private static void addTimeEdges(IndexedHistory history, Graph graph, Order order) {
         List<Integer> counting = history.counting();

@@ -5,9 +5,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A dependency graph in which an edge means "must come before". The first nodes are the transactions. The others are
- * <i>junctions</i>: where m transactions all precede n others, the edges meet in a junction, so that m + n edges
- * suffice instead of m * n.
+ * A dependency graph in which an edge means "must come before". The first nodes are the transactions. The remaining
+ * nodes are <i>junctions</i>, which reduce the number of edges. If m transactions all precede n other transactions, the
+ * edges pass through one junction, so the graph needs m + n edges instead of m * n.
  */
 final class Graph {
 
@@ -16,7 +16,7 @@ final class Graph {
         WRITE_READ,
         READ_WRITE,
         TIME,
-        /** An edge out of a junction, which continues the edge that led into it. */
+        /** An edge that leaves a junction. It is the continuation of the edge that entered the junction. */
         ONWARD
     }
 
@@ -98,8 +98,8 @@ final class Graph {
     }
 
     /**
-     * Returns each node's strongly connected component, using only edges with the given causes, or null if there is no
-     * cycle.
+     * Returns each node's strongly connected component, or null if there is no cycle. Only edges with the given causes
+     * are considered.
      */
     int @Nullable [] components(Set<Cause> causes) {
         // Tarjan's algorithm with an explicit stack, because a path may be as long as the history.

@@ -9,8 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of all clients of an object, with their outcomes. Immutable. A {@link Recorder} builds one during a
- * run.
+ * The operations that all clients performed on an object, and the outcomes of those operations. A history is immutable.
+ * A {@link Recorder} builds a history during a run.
  *
  * @param <C> the command type
  * @param <R> the result type

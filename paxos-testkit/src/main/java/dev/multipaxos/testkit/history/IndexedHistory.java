@@ -16,8 +16,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A history of transactions, indexed by key, that tracks which transactions count (are known to have taken effect). A
- * transaction is identified by its index. An instance belongs to one check and runs on the caller's thread.
+ * A history of transactions, indexed by key. It tracks which transactions <i>count</i>: a transaction counts if it is
+ * known to have taken effect. A transaction is identified by its position in the history. An instance belongs to one
+ * check and is used on the caller's thread.
  */
 final class IndexedHistory {
 
@@ -25,7 +26,7 @@ final class IndexedHistory {
     private final boolean valuesMayRepeat;
     private final Map<Object, KeyHistory> keys = new LinkedHashMap<>();
     private final boolean[] writes;
-    private final boolean[] counts; // committed, or read by a transaction that counts
+    private final boolean[] counts; // the transaction committed, or a transaction that counts read one of its writes
 
     static IndexedHistory unique(List<? extends Transaction<?, ?>> history) {
         return new IndexedHistory(history, false);
@@ -92,7 +93,8 @@ final class IndexedHistory {
     }
 
     /**
-     * Marks transactions as having taken effect. Their reads are then valid, so the writers they read from count too.
+     * Marks transactions as having taken effect. The reads of these transactions are then valid, so the transactions
+     * whose writes they read must also have taken effect, and are marked too.
      */
     void count(List<Integer> tookEffect) {
         tookEffect.forEach(t -> counts[t] = true);
@@ -134,7 +136,10 @@ final class IndexedHistory {
         return counts[t];
     }
 
-    /** {@return the transactions that count and have steps; an empty transaction fits anywhere in the order} */
+    /**
+     * {@return the transactions that count, except for empty transactions, which fit anywhere in the order and need no
+     * check}
+     */
     List<Integer> counting() {
         List<Integer> counting = new ArrayList<>(size());
         for (int t = 0; t < size(); t++) {
@@ -154,7 +159,8 @@ final class IndexedHistory {
     }
 
     /**
-     * Returns whether a write of unknown outcome may have deleted its key, although no value shows that it took effect.
+     * Returns whether the given write may have deleted its key unnoticed. The outcome of the write's transaction is
+     * unknown, and no read shows that the transaction took effect.
      */
     boolean mayHaveDeleted(Written unknown) {
         return unknown.value == null && unknown.isLast && !counts[unknown.by];
@@ -165,7 +171,10 @@ final class IndexedHistory {
         return get(t).timestamp().orElse(Long.MIN_VALUE);
     }
 
-    /** Compares in the order that the database claims: by timestamp, then writers before read-only transactions. */
+    /**
+     * Compares two transactions in the order that the database claims, which is timestamp order. At equal timestamps,
+     * writing transactions come before read-only transactions.
+     */
     int compareTimestamps(int a, int b) {
         int byTimestamp = Long.compare(timestamp(a), timestamp(b));
         return byTimestamp != 0 ? byTimestamp : Boolean.compare(writes[b], writes[a]);
@@ -183,7 +192,9 @@ final class IndexedHistory {
         return new IllegalArgumentException(why + listed(involved));
     }
 
-    /** {@return the anomaly if the value read was never written or its writer aborted, or else null} */
+    /**
+     * {@return an anomaly if the read returned a value that was never written or whose writer aborted; otherwise null}
+     */
     @Nullable
     Anomaly checkSource(int reader, Step<?, ?> read, Object value, @Nullable Written written) {
         if (written == null) {

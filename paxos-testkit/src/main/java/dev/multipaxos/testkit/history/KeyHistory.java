@@ -6,15 +6,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** All accesses to one key, regardless of outcome. A transaction is identified by its index in the history. */
+/**
+ * All accesses to one key, regardless of the outcome of their transactions. A transaction is identified by its index in
+ * the history.
+ */
 final class KeyHistory {
 
     /** An append, a write or a deletion. */
     static final class Written {
         final int by;
-        final @Nullable Object value; // null deletes
+        final @Nullable Object value; // null for a deletion
         final @Nullable Written previous; // the same transaction's previous write to this key
-        boolean isLast = true; // whether it is its transaction's final write to this key
+        boolean isLast = true; // whether this write is its transaction's final write to the key
         int position = -1; // the index in the key's write order, once known
 
         private Written(int by, @Nullable Object value, @Nullable Written previous) {
@@ -24,7 +27,10 @@ final class KeyHistory {
         }
     }
 
-    /** A read, and the latest write of the same transaction to this key before it. */
+    /**
+     * A read of this key. If the reading transaction had already written to the key, {@code own} is the latest of those
+     * writes.
+     */
     record Seen(int by, Step<?, ?> step, @Nullable Written own) {
         String describe() {
             return "T" + by + " " + step;
@@ -32,13 +38,13 @@ final class KeyHistory {
     }
 
     final Object name;
-    final int number; // from 0, without gaps
+    final int number; // keys are numbered from 0, without gaps
     final boolean isList;
     final int firstUsedBy;
 
     final List<Written> lastWrites = new ArrayList<>(); // one for each writer, in the order of the history
     final List<Seen> reads = new ArrayList<>(); // in the order of the history
-    final Map<Object, Written> byValue = new HashMap<>(); // the first write, if values repeat
+    final Map<Object, Written> byValue = new HashMap<>(); // if a value was written more than once, its first write
     final List<Written> unknownWrites = new ArrayList<>(); // by transactions of unknown outcome
 
     KeyHistory(Object name, int number, boolean isList, int firstUsedBy) {

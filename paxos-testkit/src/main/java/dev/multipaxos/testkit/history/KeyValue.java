@@ -3,8 +3,9 @@ package dev.multipaxos.testkit.history;
 import java.util.Optional;
 
 /**
- * The specification of a key-value map, which models most replicated objects. Each key is a partition whose state is
- * its value, or empty if it has none. A map with one key is a register.
+ * The specification of a key-value map. Most replicated objects can be modeled as such a map. Each key is a separate
+ * partition. The state of a partition is the key's value, or an empty {@code Optional} if the key has no value. A map
+ * with one key is a register.
  *
  * @param <K> the key type
  * @param <V> the value type
@@ -12,7 +13,8 @@ import java.util.Optional;
 public final class KeyValue<K, V> implements Specification<Optional<V>, KeyValue.Command<K, V>, Optional<V>> {
 
     /**
-     * A command on the map. Every command returns the key's previous value, or empty if it had none.
+     * A command on the map. Every command returns the key's previous value, or an empty {@code Optional} if the key had
+     * no value.
      *
      * @param <K> the key type
      * @param <V> the value type
@@ -51,10 +53,11 @@ public final class KeyValue<K, V> implements Specification<Optional<V>, KeyValue
     public record Remove<K, V>(K key) implements Command<K, V> {}
 
     /**
-     * Sets the value of a key if it has the expected value. The returned previous value shows whether it did.
+     * Sets the value of a key if the key currently has the expected value. The command returns the previous value,
+     * which shows whether the new value was set.
      *
      * @param key the key
-     * @param expected the expected value, or empty for none
+     * @param expected the expected value, or empty if the key is expected to have no value
      * @param value the new value
      * @param <K> the key type
      * @param <V> the value type

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * and the {@link Specification}. The running time can be exponential in the number of overlapping operations, so the
  * search is bounded.
  *
- * <p>An operation of unknown outcome took effect at some point after its invocation, or never. Operations known not to
- * have been executed are excluded, so a result that only they explain is a violation. Immutable: one checker may be
- * used for many histories, on any thread.
+ * <p>An operation of unknown outcome may have taken effect at any time after its invocation, or not at all. The checker
+ * ignores operations that are known not to have been executed. If a result can be explained only by such an operation,
+ * the result is a violation. A checker is immutable, so it may be used for many histories and on any thread.
  *
  * @param <S> the state type
  * @param <C> the command type
@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class LinearizabilityChecker<S extends @Nullable Object, C, R extends @Nullable Object> {
 
     /**
-     * The default step limit per partition. A higher limit decides harder histories. Each step may store one search
-     * configuration of about 150 bytes.
+     * The default step limit per partition. With a higher limit, the checker can reach a verdict on harder histories.
+     * Each step may store one search state, which takes about 150 bytes.
      */
     public static final long STEPS_MAX = 1_000_000;
 
@@ -58,7 +58,8 @@ public final class LinearizabilityChecker<S extends @Nullable Object, C, R exten
     }
 
     /**
-     * Checks a history. One non-linearizable partition decides the verdict, even if other partitions are undecided.
+     * Checks a history. If any partition is not linearizable, the whole history is reported as not linearizable, even
+     * if the search was inconclusive for other partitions.
      *
      * @param history the operations that the clients observed
      * @return the verdict
@@ -115,9 +116,10 @@ public final class LinearizabilityChecker<S extends @Nullable Object, C, R exten
     }
 
     /**
-     * Merges the partitions' orders into one. Each operation is assigned the latest invocation time up to its position
-     * in its own order, which is not later than its return. Sorting by these times therefore preserves each partition's
-     * order and respects all returns.
+     * Merges the partitions' orders into one. Each operation is assigned a time: the latest invocation time among that
+     * operation and its predecessors in the partition's order. This time is never later than the time at which the
+     * operation returned. Sorting by these times therefore preserves each partition's order, and places each operation
+     * between its invocation and its return.
      */
     private List<Operation<C, R>> merge(List<List<Operation<C, R>>> orders) {
         record Happened<C, R extends @Nullable Object>(long at, Operation<C, R> operation) {}

@@ -12,8 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the dependency edges of one list. Its longest read gives the order of its appends. Appends that no read shows
- * come after those, in any order.
+ * Adds the dependency edges of one list. The read that returned the most elements gives the order of the appends to the
+ * list. Appends that appear in no read come after the appends that were read, in any order.
  */
 final class ListEdges {
 
@@ -21,9 +21,10 @@ final class ListEdges {
     private final KeyHistory key;
     private final Graph graph;
 
-    private final List<Written> order = new ArrayList<>(); // every read so far is a prefix of this
+    private final List<Written> order = new ArrayList<>(); // every read so far returned a prefix of this list
     private @Nullable Seen longest;
-    private final List<Seen> readAll = new ArrayList<>(); // reads that saw the whole order, excluding their own appends
+    // reads that returned all of `order`, not counting the reader's own appends
+    private final List<Seen> readAll = new ArrayList<>();
 
     ListEdges(IndexedHistory history, KeyHistory key, Graph graph) {
         this.history = history;
@@ -31,7 +32,7 @@ final class ListEdges {
         this.graph = graph;
     }
 
-    /** Adds the edges, and returns an anomaly that is evident without a cycle, or null. */
+    /** Adds the edges. Returns an anomaly if one is evident without a search for cycles, and null otherwise. */
     @Nullable
     Anomaly addEdges() {
         for (Seen read : key.reads) {
@@ -74,7 +75,7 @@ final class ListEdges {
         return null;
     }
 
-    /** Handles an element at an index where no earlier read had it. */
+    /** Handles an element that no earlier read returned at this index. */
     private @Nullable Anomaly extend(Seen read, int index, Object element) {
         Written written = key.byValue.get(element);
         Anomaly unfounded = history.checkSource(read.by(), read.step(), element, written);
@@ -111,7 +112,7 @@ final class ListEdges {
     }
 
     private @Nullable Anomaly addReadEdges(Seen read) {
-        int found = KeyHistory.valuesOf(read.step()).size(); // the number of elements before its own appends
+        int found = KeyHistory.valuesOf(read.step()).size(); // the number of elements before the reader's own appends
         for (Written own = read.own(); own != null; own = own.previous) {
             found--;
         }
@@ -143,8 +144,8 @@ final class ListEdges {
     }
 
     /**
-     * Adds the edges for appends that took effect but appear in no read. They come after all appends that were read,
-     * and after the reads that saw the longest list.
+     * Adds the edges for appends that took effect but appear in no read. These unread appends come after all appends
+     * that were read, and after the reads that saw the longest list.
      */
     private void addUnreadEdges() {
         Map<Integer, Written> unread = new HashMap<>();
@@ -170,7 +171,7 @@ final class ListEdges {
                         junction,
                         Cause.READ_WRITE,
                         (a, b) -> missed(read, Objects.requireNonNull(unread.get(b))));
-            } else if (first == null) { // the junction would create a self-edge
+            } else if (first == null) { // an edge through the junction would lead back to this reader
                 first = own;
                 unread.values().forEach(written -> addMissedEdge(read, written));
             } else { // two transactions missed each other's appends, and one cycle is enough

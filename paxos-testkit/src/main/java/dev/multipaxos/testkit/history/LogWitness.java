@@ -7,10 +7,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Records the log position at which each command was executed and each read ran, for the {@link WitnessChecker}. A
- * position is a slot and an index within its batch. Every replica may report every command that it executes, in any
- * order and again after a restart, because duplicate reports count once. Do not report commands that are in the log but
- * were <i>not</i> executed, such as a retry that its session deduplicated.
+ * Records the log position at which each command was executed and each read ran. The {@link WitnessChecker} checks a
+ * history against these positions. A position consists of a slot and an index within that slot's batch. Duplicate
+ * reports count only once. Every replica may therefore report every command that it executes, in any order, and may
+ * report the command again after a restart. Do not report commands that are in the log but were <i>not</i> executed,
+ * such as a retried command that the client session recognized as a duplicate.
  *
  * <p>Not thread-safe.
  */
@@ -41,7 +42,7 @@ public final class LogWitness {
         }
     }
 
-    private final Map<Entry, Long> executed = new HashMap<>(); // the earliest execution time of each
+    private final Map<Entry, Long> executed = new HashMap<>(); // the earliest execution time of each command
     private final Map<Long, Entry> reads = new HashMap<>();
 
     /** Creates an empty record of the log. */
@@ -93,7 +94,7 @@ public final class LogWitness {
         reads.put(id, new Entry(id, slot, index, true));
     }
 
-    /** {@return all entries in log order, with reads at the same position in invocation order} */
+    /** {@return all entries in log order; reads that share a position are sorted by invocation time} */
     List<Entry> inOrder(Comparator<Long> idsByCall) {
         List<Entry> all = new ArrayList<>(executed.keySet());
         all.addAll(reads.values());

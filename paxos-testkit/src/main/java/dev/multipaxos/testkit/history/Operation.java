@@ -4,16 +4,16 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client call and its outcome. Times may be in any unit but must never decrease. One operation <i>precedes</i>
- * another if its return time is less than the other's invocation time.
+ * A client call and its outcome. Times may be in any unit, but the clock that supplies them must never run backward.
+ * One operation <i>precedes</i> another if its return time is less than the other's invocation time.
  *
  * @param id an id that is unique within the history
  * @param client the caller, used only as a label; one client may have several calls pending
  * @param command the requested command
  * @param invokedAt a time no later than the actual invocation
- * @param returnedAt a time no earlier than when the caller learned the outcome, or {@link #NEVER} if it is still
- *     waiting
- * @param outcome the outcome known to the caller at that time
+ * @param returnedAt a time at or after the moment when the caller learned the outcome, or {@link #NEVER} if the caller
+ *     is still waiting
+ * @param outcome the outcome that the caller knew at {@code returnedAt}
  * @param <C> the command type
  * @param <R> the result type
  */

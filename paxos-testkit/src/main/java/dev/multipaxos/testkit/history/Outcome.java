@@ -23,8 +23,8 @@ public sealed interface Outcome<R extends @Nullable Object> {
     }
 
     /**
-     * The command was executed between the invocation and the return, but its result is unknown. Examples are a write
-     * that was only acknowledged and a log that does not keep results.
+     * The command was executed between the invocation and the return, but its result is unknown. For example, a write
+     * may have been acknowledged without a result, or the history may come from a log that does not keep results.
      *
      * @param <R> the result type
      */
@@ -49,7 +49,7 @@ public sealed interface Outcome<R extends @Nullable Object> {
 
     /**
      * The call timed out or is still pending. The command may be executed at any time after the invocation, even long
-     * after the caller gave up, or never.
+     * after the caller gave up. It may also never be executed.
      *
      * @param <R> the result type
      */

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Determines which transactions ended before another began. Committed transactions are sorted by end time in rows: a
- * single row for real-time order, or else one row per client. The predecessors of a transaction are a prefix of its
- * row, so one index identifies them all.
+ * Determines which transactions ended before a given transaction began. Committed transactions are arranged in rows,
+ * and each row is sorted by end time. Real-time order uses a single row, and client order uses one row per client. The
+ * predecessors of a transaction form a prefix of its row, so the index of the last predecessor identifies them all.
  */
 final class Precedence {
 

@@ -8,16 +8,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the commands that appear to be reads, because a {@link Search} has never seen them change a state. A read
- * whose result matches can be placed in the order immediately, with no need to try alternatives. The search relies on
- * this before it is proven. If it finds no order, it must therefore verify that these commands leave every visited
- * state unchanged.
+ * Tracks the commands that appear to be reads, because a {@link Search} has never seen them change a state. If a read's
+ * recorded result matches the current state, the search can place the read in the order immediately and need not try
+ * alternatives. The search takes this shortcut without proof that the command is a read. If the search finds no order,
+ * it must therefore verify that these commands leave every visited state unchanged.
  */
 final class Reads<C> {
 
     /**
-     * A command is worth verifying only if it makes up at least 1 / {@code COMMANDS_MAX} of the operations. At most
-     * this number of commands can therefore qualify.
+     * Treating a command as a read is worth the cost of verification only if the command makes up at least 1 / {@code
+     * COMMANDS_MAX} of the operations. At most {@code COMMANDS_MAX} commands can therefore qualify.
      */
     private static final int COMMANDS_MAX = 10;
 
@@ -54,7 +54,8 @@ final class Reads<C> {
     }
 
     /**
-     * Returns whether the search relied on a wrong assumption. Resets the tracking, because the search then restarts.
+     * Returns whether the search treated a command as a read although the command can change a state. Resets the
+     * tracking, because the search then restarts.
      */
     boolean wereWrong() {
         boolean were = wasWrong;

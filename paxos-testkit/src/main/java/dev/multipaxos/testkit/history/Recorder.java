@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records a {@link History} during a run. All methods may be called on any thread.
  *
- * <p>Every event gets a unique time, in the order of the calls to this object: the clock's time if that is later than
- * the previous event's, or else the previous time plus one. Precedence therefore does not depend on the clock's
- * resolution. Call {@link #invoked} before you send a request, and record the outcome after you receive it.
+ * <p>Every event gets a unique time, and the times increase in the order of the calls to this recorder. An event gets
+ * the clock's current time if that is later than the time of the previous event. Otherwise it gets the time of the
+ * previous event plus one. The recorded order of events therefore does not depend on the clock's resolution. Call
+ * {@link #invoked} before you send a request, and record the outcome after you receive the response.
  *
  * @param <C> the command type
  * @param <R> the result type
@@ -24,7 +25,7 @@ public final class Recorder<C, R extends @Nullable Object> {
     private final List<Operation<C, R>> operations = new ArrayList<>(); // by id
     private long last = -1; // the time of the previous event
 
-    /** Creates a recorder whose times are event counts. */
+    /** Creates a recorder that has no clock. It numbers the events and uses those numbers as times. */
     public Recorder() {
         this(() -> 0);
     }
@@ -32,7 +33,7 @@ public final class Recorder<C, R extends @Nullable Object> {
     /**
      * Creates a recorder whose times come from a clock, which makes reports easier to read.
      *
-     * @param clock a clock that starts at 0, in any unit; called by one thread at a time
+     * @param clock a clock that starts at 0 and may use any unit. It is called by one thread at a time.
      */
     public Recorder(LongSupplier clock) {
         this.clock = clock;
@@ -86,7 +87,8 @@ public final class Recorder<C, R extends @Nullable Object> {
     }
 
     /**
-     * Records that the client gave up, so the command may still take effect. Recording no outcome means the same.
+     * Records that the client gave up waiting. The command may still take effect. An operation for which no outcome is
+     * recorded also has an unknown outcome.
      *
      * @param id the id returned by {@link #invoked}
      */
@@ -110,8 +112,9 @@ public final class Recorder<C, R extends @Nullable Object> {
     }
 
     /**
-     * Makes a call and records it. A {@link PaxosException} reports whether the command may have been executed. For any
-     * other failure, and for an exception thrown by {@code call}, the outcome is unknown.
+     * Makes a call and records it. If the future fails with a {@link PaxosException}, the recorded outcome depends on
+     * whether the exception reports that the command may have been executed. For any other failure, and for an
+     * exception thrown by {@code call}, the outcome is unknown.
      *
      * @param client the client
      * @param command the requested command

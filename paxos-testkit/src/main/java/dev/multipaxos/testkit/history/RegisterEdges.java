@@ -13,8 +13,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the dependency edges of one register. Timestamps order its writes, and a value identifies the write that was
- * read.
+ * Adds the dependency edges of one register. The writes to the register are ordered by their timestamps. The value that
+ * a read returned identifies the write that the read saw.
  */
 final class RegisterEdges {
 
@@ -23,11 +23,14 @@ final class RegisterEdges {
     private final Graph graph;
     private final AbsentReads absentReads;
 
-    private final List<Written> order = new ArrayList<>(); // the last write of each transaction that counts
-    private final List<Presence> presences = new ArrayList<>(); // the intervals that a deletion ended
-    private @Nullable Written presentSince; // the write after which it was never absent again
+    // the last write of each transaction that is known to have taken effect
+    private final List<Written> order = new ArrayList<>();
+    // the intervals during which the register had a value, each ended by a deletion
+    private final List<Presence> presences = new ArrayList<>();
+    private @Nullable Written presentSince; // the write after which the register always had a value
     private final Map<Integer, Written> foundSince =
-            // For each writer that overwrote a value: the write since which the register had been present.
+            // For each transaction that overwrote a value: the write that began the interval in which the register had
+            // a value.
             new HashMap<>();
 
     RegisterEdges(IndexedHistory history, KeyHistory key, Graph graph, AbsentReads absentReads) {
@@ -48,7 +51,7 @@ final class RegisterEdges {
         order.sort((a, b) -> history.compareTimestamps(a.by, b.by));
     }
 
-    /** Adds the edges, and returns an anomaly that is evident without a cycle, or null. */
+    /** Adds the edges. Returns an anomaly if one is evident without a search for cycles, and null otherwise. */
     @Nullable
     Anomaly addEdges() {
         for (int i = 0; i < order.size(); i++) {
@@ -134,8 +137,9 @@ final class RegisterEdges {
     }
 
     /**
-     * Adds the edges for a read that found the register absent, as it is initially and after each deletion. A reader
-     * that also writes the register is ordered by its write.
+     * Adds the edges for a read that found no value in the register. A register has no value initially and after each
+     * deletion. If the reading transaction also writes the register, that write determines the transaction's position
+     * in the order.
      */
     private void addAbsentEdges(Seen read) {
         Written missed = foundSince.getOrDefault(read.by(), presentSince);

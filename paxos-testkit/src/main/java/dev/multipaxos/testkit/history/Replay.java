@@ -9,7 +9,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the order that the database claims, by replaying the transactions that count on one map in timestamp order.
+ * Checks the order of transactions that the database claims. The transactions that are known to have taken effect are
+ * replayed in timestamp order against a single map.
  */
 final class Replay {
 
@@ -23,13 +24,14 @@ final class Replay {
         Object value;
 
         int writer = -1; // the last writer
-        int reader = -1; // the first non-read-only transaction that read it at the latest timestamp
+        int reader = -1; // of the writing transactions that read this key, the first with the latest timestamp
     }
 
     private final IndexedHistory history;
     private final List<Integer> sorted;
     private final Cell[] cells;
-    private final List<Integer> deleters = new ArrayList<>(); // unknown outcome, but needed to explain a read
+    // transactions of unknown outcome whose deletions are needed to explain a read
+    private final List<Integer> deleters = new ArrayList<>();
 
     private Replay(IndexedHistory history) {
         this.history = history;
@@ -58,7 +60,8 @@ final class Replay {
                 Anomaly weaker = late != null && order == Order.REAL_TIME ? replay.outOfOrder(Order.CLIENT) : null;
                 return weaker != null ? weaker : late;
             }
-            history.count(replay.deleters); // their other steps must be consistent too
+            // replay again, because the other steps of these transactions must also be consistent
+            history.count(replay.deleters);
         }
     }
 
@@ -120,8 +123,9 @@ final class Replay {
     }
 
     /**
-     * Looks for a deletion of unknown outcome that explains an absent read. A deletion has no value that identifies its
-     * writer, so if several are possible, none is known to have taken effect.
+     * Looks for a deletion that explains why a read found no value. Only deletions by transactions of unknown outcome
+     * are considered. A deletion leaves no value that would identify its transaction. If several deletions could
+     * explain the read, none of them is therefore known to have taken effect.
      */
     private boolean findDeleter(int reader, KeyHistory key, Cell cell) {
         if (cell.writer == reader) {
@@ -182,7 +186,8 @@ final class Replay {
 
     private @Nullable Anomaly outOfOrder(Order order) {
         Precedence precedence = new Precedence(history, sorted, order);
-        int[] highest = new int[precedence.places()]; // the transaction with the highest timestamp in a row's prefix
+        // for each position: the transaction with the highest timestamp so far in that row
+        int[] highest = new int[precedence.places()];
         for (int place = 0; place < highest.length; place++) {
             int t = precedence.at(place);
             boolean rises = precedence.beginsRow(place) || history.timestamp(highest[place - 1]) < history.timestamp(t);

@@ -8,16 +8,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches for an order of operations that explains their results. Executed operations <i>must</i> be in the order,
- * between their invocation and their return. Operations of unknown outcome <i>may</i> be in it anywhere after their
- * invocation, and excused operations between their invocation and their return.
+ * Searches for an order of operations that explains their results. An executed operation is <i>required</i>: it must be
+ * in the order, between its invocation and its return. The other operations are <i>optional</i>. An operation of
+ * unknown outcome may be placed anywhere after its invocation. An <i>excused</i> operation, whose result the search is
+ * asked to ignore, may be placed between its invocation and its return.
  *
- * <p>This is Wing and Gong's backtracking search ("Testing and verifying concurrent objects", 1993). The next operation
- * can be any that was invoked before the earliest pending return. If the specification contradicts its result, the
- * search tries another, and backtracks when none is left. Lowe's memoization ("Testing for linearizability", 2017)
- * makes this practical: the same set of operations leading to the same state is not explored twice ({@link Visited}).
- * When the result of a read matches, no alternative is tried ({@link Reads}). Optional operations are used only where
- * they change the state, and only as many in a row as necessary.
+ * <p>This is Wing and Gong's backtracking search ("Testing and verifying concurrent objects", 1993). An operation can
+ * come next if it was invoked before any of the remaining required operations returned. If the specification
+ * contradicts that operation's result, the search tries another operation. When no operation is left to try, the search
+ * backtracks. Lowe's memoization ("Testing for linearizability", 2017) makes the search practical: if two orders
+ * contain the same operations and lead to the same state, only the first order is explored further ({@link Visited}).
+ * When the result of a read matches the current state, no alternative to that read is tried ({@link Reads}). An
+ * optional operation is used only where it changes the state, and the search uses as few consecutive optional
+ * operations as possible.
  */
 final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
 
@@ -40,7 +43,7 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
             this.state = state;
         }
 
-        /** {@return the optional operations, the last first} */
+        /** {@return the optional operations in reverse order} */
         List<Integer> back() {
             List<Integer> all = new ArrayList<>();
             for (Way<S> at = this; at.before != null; at = at.before) {
@@ -56,7 +59,10 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
         }
     }
 
-    /** A choice point after a required operation, with the sequences that continue from it, shortest first. */
+    /**
+     * A choice point that follows a required operation. It holds the sequences of optional operations that can come
+     * next, with the shortest sequence first.
+     */
     private static final class Junction<S extends @Nullable Object> {
         final List<Way<S>> ways = new ArrayList<>(1);
         int tried; // the index of the sequence being tried
@@ -82,7 +88,10 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
     private long steps;
     private long end = Long.MIN_VALUE;
 
-    /** Creates a search. Operations with an excused id need not be in the order, and their results are ignored. */
+    /**
+     * Creates a search. Operations whose id is in {@code excused} need not be in the order, and their results are
+     * ignored.
+     */
     Search(Specification<S, C, R> specification, List<Operation<C, R>> all, Set<Long> excused, long stepsMax) {
         this.specification = specification;
         this.stepsMax = stepsMax;
@@ -218,8 +227,9 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
     }
 
     /**
-     * If no order exists, returns the time of the first return that no order gets past. Later invocations are
-     * irrelevant.
+     * Returns the earliest time at which an operation returns and no order can explain the results so far. The value is
+     * meaningful only if the search found that no order exists. Operations that were invoked after this time are
+     * irrelevant to the violation.
      */
     long end() {
         return end;

@@ -5,9 +5,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sequential behavior of an object: one copy, used by one caller at a time. A read is a command that leaves the
- * state unchanged. The checkers call a specification very often and in any order, so it must be deterministic, must not
- * throw, and must have no side effects.
+ * Describes the sequential behavior of an object, that is, how a single copy behaves when one caller at a time uses it.
+ * A read is a command that leaves the state unchanged. The checkers call a specification very often and in any order,
+ * so the specification must be deterministic, must not throw, and must have no side effects.
  *
  * @param <S> the state type: immutable, compared by value, and possibly null; small states are checked faster
  * @param <C> the command type, including reads; compared by value
@@ -34,17 +34,17 @@ public interface Specification<S extends @Nullable Object, C, R extends @Nullabl
     /**
      * Executes a command.
      *
-     * @param state the state before it
+     * @param state the state before the command
      * @param command the command
-     * @return the state after it, and the answer
+     * @return the state after the command, and the command's result
      */
     Step<S, R> step(S state, C command);
 
     /**
-     * Returns the partition that a command accesses, for instance its key. Commands in different partitions must be
-     * independent: each partition has its own state, starting from {@link #initial}. A history is then linearizable if
-     * and only if each partition's history is (Herlihy and Wing, 1990, §3.3: locality). Checking partitions separately
-     * is faster by orders of magnitude (Horn and Kroening, 2015).
+     * Returns the partition that a command accesses, for instance the command's key. Commands in different partitions
+     * must be independent: each partition has its own state, starting from {@link #initial}. A history is then
+     * linearizable if and only if the history of each partition is linearizable (Herlihy and Wing, 1990, §3.3:
+     * locality). Checking partitions separately is faster by orders of magnitude (Horn and Kroening, 2015).
      *
      * @param command the command
      * @return a key, compared by value
@@ -69,8 +69,9 @@ public interface Specification<S extends @Nullable Object, C, R extends @Nullabl
     }
 
     /**
-     * Creates a partitioned specification from functions. Unlike with {@link #partitionedBy}, lambdas need no explicit
-     * types if the target type is known, for instance from a variable.
+     * Creates a partitioned specification from functions. Lambdas that are passed to this method need no explicit
+     * parameter types if the target type is known, for instance because the result is assigned to a typed variable.
+     * With {@link #partitionedBy}, the lambdas do need explicit types.
      *
      * @param initial the state of every partition before the first command
      * @param step the effect of a command
@@ -89,7 +90,7 @@ public interface Specification<S extends @Nullable Object, C, R extends @Nullabl
      * Partitions the object.
      *
      * @param key computes {@link #partition}
-     * @return a specification that is otherwise the same as this one
+     * @return a specification that differs from this specification only in its partitioning
      */
     default Specification<S, C, R> partitionedBy(Function<? super C, ?> key) {
         return new FunctionSpecification<>(initial(), this::step, key);

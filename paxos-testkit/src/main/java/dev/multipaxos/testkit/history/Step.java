@@ -5,8 +5,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read or a write of a {@link Transaction}. A key is either a list or a register, and all keys start absent. Only the
- * value of a register may be null. Any other null causes a {@link NullPointerException}.
+ * One read or write within a {@link Transaction}. Each key holds either a list or a register (a single value).
+ * Initially, every key is absent. Only the value of a register may be null. Any other null causes a {@link
+ * NullPointerException}.
  *
  * @param <K> the key type, compared by value
  * @param <V> the type of list elements and register values, compared by value
@@ -21,17 +22,20 @@ public sealed interface Step<K, V> {
         return new Append<>(key, element);
     }
 
-    /** {@return the step that read a whole list, which is copied; an absent key is the empty list} */
+    /**
+     * {@return a step that records a read of a whole list; the elements are copied, and an empty list means that the
+     * key was absent}
+     */
     static <K, V> Step<K, V> readList(K key, List<V> elements) {
         return new ReadList<>(key, elements);
     }
 
-    /** {@return the step that writes a register; null deletes it} */
+    /** {@return a step that writes a register; a null value deletes the register} */
     static <K, V> Step<K, V> write(K key, @Nullable V value) {
         return new Write<>(key, value);
     }
 
-    /** {@return the step that read a register; null if it was absent} */
+    /** {@return a step that records a read of a register; a null value means that the register was absent} */
     static <K, V> Step<K, V> read(K key, @Nullable V value) {
         return new Read<>(key, value);
     }

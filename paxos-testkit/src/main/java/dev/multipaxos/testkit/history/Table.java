@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.TreeSet;
 
-/** Formats operations one per line, with a timeline of their overlaps if there are few. */
+/** Formats operations, one per line. If there are only a few operations, a timeline shows how they overlap. */
 final class Table {
 
     private static final int MOMENTS_MAX = 40;

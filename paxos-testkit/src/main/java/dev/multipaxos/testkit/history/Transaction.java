@@ -6,15 +6,18 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * One attempt at a transaction as its client observed it, for the {@link TransactionChecker}. All times use one scale
- * that never decreases. A transaction <i>precedes</i> another if its end time is less than the other's begin time.
+ * One attempt at a transaction, as its client observed it. The {@link TransactionChecker} takes a list of these
+ * attempts. All begin and end times must come from one clock that never runs backward. A transaction <i>precedes</i>
+ * another if its end time is less than the other's begin time.
  *
  * @param client the client that ran it; one client may have several transactions in progress
- * @param begin a time no later than its actual start
- * @param end a time no earlier than when the client learned the outcome; ignored if the outcome is unknown
+ * @param begin a time at or before the actual start of the transaction
+ * @param end a time at or after the moment when the client learned the outcome. It is ignored if the outcome is
+ *     unknown.
  * @param status the outcome
- * @param timestamp its position in the serial order according to the database, on any scale
- * @param steps its reads and writes in program order, omitting reads that got no response
+ * @param timestamp the position in the serial order that the database claims for the transaction. Timestamps may use
+ *     any scale.
+ * @param steps the transaction's reads and writes in program order, omitting reads that got no response
  * @param <K> the key type, compared by value
  * @param <V> the type of list elements and register values, compared by value
  */
@@ -28,8 +31,8 @@ public record Transaction<K, V>(
         /** The transaction took no effect and never will. Its reads are not checked. */
         ABORTED,
         /**
-         * The transaction may take effect at any time after it began, or never. It counts as committed if a transaction
-         * that counts as committed read one of its writes.
+         * The transaction may take effect at any time after it began, or not at all. The checker treats the transaction
+         * as committed if one of its writes was read by another transaction that is itself treated as committed.
          */
         UNKNOWN
     }
@@ -37,7 +40,7 @@ public record Transaction<K, V>(
     /**
      * Checks the times, and copies the steps.
      *
-     * @throws IllegalArgumentException if it has an outcome and ended before it began
+     * @throws IllegalArgumentException if the outcome is known and the transaction ended before it began
      * @throws NullPointerException if an argument or a step is null
      */
     public Transaction {

@@ -7,10 +7,11 @@ import org.jspecify.annotations.Nullable;
  * The result of the {@link LinearizabilityChecker}.
  *
  * @param kind whether the history is linearizable, not linearizable, or undecided
- * @param operations if linearizable, an order that explains all results, made of the executed operations and those of
- *     unknown outcome that must have taken effect; if not, a small set of operations whose results no order explains,
- *     regardless of the effects or results of the others; if undecided, the operations of the partition that exceeded
- *     the step limit
+ * @param operations the operations that support the verdict. For a linearizable history, the list is an order that
+ *     explains all results. That order contains the executed operations, and also any operations of unknown outcome
+ *     that must have taken effect. For a history that is not linearizable, the list is a small set of operations whose
+ *     results no order can explain, regardless of the effects or results of the other operations. For an undecided
+ *     history, the list contains the operations of the partition that exceeded the step limit.
  * @param steps the number of calls to the specification
  * @param message a human-readable description
  * @param <C> the command type
@@ -35,7 +36,7 @@ public record Verdict<C, R extends @Nullable Object>(
     }
 
     /**
-     * Asserts that the history is linearizable. An undecided verdict also fails.
+     * Asserts that the history is linearizable. The assertion also fails if the verdict is undecided.
      *
      * @throws AssertionError with the verdict's message, if the history is not known to be linearizable
      */

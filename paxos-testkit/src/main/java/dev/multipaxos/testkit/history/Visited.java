@@ -12,19 +12,24 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configurations that a {@link Search} has visited: the set of operations in the order and the resulting state.
- * Revisiting a configuration cannot find a new order. The same holds for a visit that has used a superset of the
- * optional operations, because every continuation was also possible before. Without that rule, each choice of optional
- * writes would be a separate configuration.
+ * The configurations that a {@link Search} has visited. A configuration consists of the set of operations that are in
+ * the order so far, and the state that they produce. The search skips a configuration that it has visited before,
+ * because a second visit cannot find a new order. It also skips a configuration that differs from a visited
+ * configuration only by having used more optional operations (operations that the order may leave out). Every
+ * continuation of such a configuration was already possible in the earlier visit. Without this second rule, the search
+ * would explore each choice of optional writes separately.
  */
 final class Visited<S extends @Nullable Object> {
 
-    /** The maximum number of sets to compare with. More comparisons cost more time than they save. */
+    /**
+     * The maximum number of stored sets of optional operations with which a new set is compared. More comparisons cost
+     * more time than they save.
+     */
     private static final int COMPARED_MAX = 30;
 
     /**
-     * A state and a bit set of required operations. The words before {@code from} are full, and the words after the
-     * stored range are empty.
+     * A state and a bit set of required operations. Only a range of the bit set's words is stored, starting at index
+     * {@code from}. All bits before that range are set, and all bits after it are clear.
      */
     private static final class Place {
         private final int from;
@@ -56,7 +61,8 @@ final class Visited<S extends @Nullable Object> {
 
     private final Set<S> states = new HashSet<>();
     private final Map<Place, List<long[]>> used =
-            new HashMap<>(); // The first sets of optional operations used in each configuration.
+            // For each `Place`: the first sets of optional operations with which the search reached it.
+            new HashMap<>();
     private final Map<Place, Set<LongBuffer>> usedElse = new HashMap<>(); // any further sets
 
     /** Records a configuration and returns whether it is new. */

@@ -8,25 +8,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that the log order explains a history. The order that the {@link LinearizabilityChecker} must search for is
- * known here, so the check costs only a sort, regardless of the number of clients. It also detects faults that clients
- * cannot, such as a command that was executed although it was reported as not executed, and whose effect has not been
- * read yet.
+ * Checks that the log order explains a history. The {@link LinearizabilityChecker} must search for an order, but this
+ * checker takes the order from the log. The check therefore costs only a sort, regardless of the number of clients.
+ * This checker also detects faults that clients cannot observe. For example, it detects that a command was executed
+ * although it was reported as not executed, even if no client has read the command's effect yet.
  *
- * <p>Each violation begins with the name of the violated property:
+ * <p>The message for each violation begins with the name of the violated property:
  *
  * <ul>
  *   <li><b>validity</b>: every executed command was requested, and was not executed before its request
- *   <li><b>exactly once</b>: a command with a response has exactly one position, a command of unknown outcome has at
- *       most one, and no two commands share a position; a read with a response also has a position
+ *   <li><b>exactly once</b>: a command with a response has exactly one log position, a command of unknown outcome has
+ *       at most one, and no two commands share a position; a read with a response also has a position
  *   <li><b>definite failure</b>: a command reported as not executed was not executed
- *   <li><b>real time</b>: an operation that returned before another was invoked is ordered before it, and no response
- *       precedes its execution
+ *   <li><b>real time</b>: if one operation returned before a second was invoked, the first is ordered before the
+ *       second; and no client receives a response before its command is executed
  *   <li><b>answers</b>: clients received the results that the specification gives in log order, and reads do not change
  *       the state
  * </ul>
  *
- * <p>Immutable: one checker may be used for many histories.
+ * <p>A checker is immutable, so it may be used for many histories.
  *
  * @param <S> the state type
  * @param <C> the command type
@@ -158,7 +158,10 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
             }
         }
 
-        /** No operation may have returned before the latest invocation among the operations ordered before it. */
+        /**
+         * Checks that the log order respects real time. An operation must not have returned before the invocation of
+         * any operation that precedes it in the log.
+         */
         private void checkRealTime(List<Placed<C, R>> order) {
             Placed<C, R> latest = null;
             for (Placed<C, R> placed : order) {

@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulated cluster of one seed, passed as a parameter to a {@link ClusterTest}. By default, the seed selects one
- * to five nodes and a few of the available faults.
+ * The simulated cluster for one seed. A {@link ClusterTest} method receives it as a parameter. By default, the seed
+ * selects one to five nodes and a few of the available faults.
  *
  * <p>Not thread-safe.
  */
@@ -53,7 +53,8 @@ public final class ClusterSimulation {
     /**
      * Sets the available faults. Each seed selects zero to five of them.
      *
-     * @param faults the only faults allowed; if empty, no fault is injected before the end of the run
+     * @param faults the only faults that a seed may select. If none are given, no fault is injected before the end of
+     *     the run.
      * @return this
      */
     public ClusterSimulation faults(Fault... faults) {
@@ -76,7 +77,8 @@ public final class ClusterSimulation {
     }
 
     /**
-     * Replaces the whole configuration, for instance with one from a failure message ({@link SimulationConfig#parse}).
+     * Replaces the whole configuration, for instance with a configuration that was copied from a failure message
+     * ({@link SimulationConfig#parse}).
      *
      * @param config the options that a seed selects from
      * @return this
@@ -89,10 +91,11 @@ public final class ClusterSimulation {
     /**
      * Runs the simulation.
      *
-     * @param workload the replicated state machine and the clients' requests; use a new one for each run if it is
-     *     stateful
+     * @param workload the replicated state machine and the clients' requests. If the workload is stateful, create a new
+     *     workload for each run.
      * @return the result of the run
-     * @throws Violation if an invariant was violated; let it propagate, so that the report shows how to replay the run
+     * @throws Violation if an invariant was violated. Let the exception propagate, so that the report shows how to
+     *     replay the run
      */
     public Result run(Workload<?, ?> workload) {
         hasRun = true;

@@ -18,24 +18,23 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * }
  * }</pre>
  *
- * <p>Each seed is a separate test in the report, so you can see which seeds fail and rerun one from an IDE. A failure
- * message is one line with the seed, the violation, and how to replay it. After {@link #failuresMax} seeds have failed,
- * the rest are skipped, because a bug that breaks one seed usually breaks most.
+ * <p>Each seed is a separate test in the report, so you can see which seeds fail and rerun a single seed from an IDE. A
+ * failure message is one line that contains the seed, the violation, and instructions for replaying the run. After
+ * {@link #failuresMax} seeds have failed, the rest are skipped, because a bug that breaks one seed usually breaks most
+ * seeds.
  *
- * <p>The following properties override the annotation. They are JUnit configuration parameters, which by default are
- * system properties:
+ * <p>The following properties override the annotation. They are JUnit configuration parameters, so by default you can
+ * set them as system properties:
  *
- * <table>
- *   <caption>Properties</caption>
- *   <tr><td>{@code multipaxos.simulation.seed}<td>runs only this seed, and prints its scenario and, if it fails, its
- *   last events
- *   <tr><td>{@code multipaxos.simulation.seeds}<td>the number of consecutive seeds
- *   <tr><td>{@code multipaxos.simulation.first}<td>the first seed; {@code fresh} for a new random one
- *   <tr><td>{@code multipaxos.simulation.events}<td>the number of events per seed
- * </table>
+ * <table> <caption>Properties</caption> <tr><td>{@code multipaxos.simulation.seed}<td>the only seed to run. The test
+ * prints the seed's scenario. If the run fails, the test also prints the last events. <tr><td>{@code
+ * multipaxos.simulation.seeds}<td>the number of consecutive seeds <tr><td>{@code multipaxos.simulation.first}<td>the
+ * first seed, or {@code fresh} to choose the first seed at random <tr><td>{@code multipaxos.simulation.events}<td>the
+ * number of events per seed </table>
  *
- * <p>A seed produces a different run when this library, the workload or these numbers change. A seed that found a bug
- * is therefore not a regression test. Write a test that reproduces the scenario in the failure message.
+ * <p>A seed produces a different run when this library, the workload or the numeric settings change. A seed that found
+ * a bug is therefore not a regression test. Instead, write a test that reproduces the scenario that the failure message
+ * describes.
  */
 @Documented
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
@@ -51,12 +50,15 @@ public @interface ClusterTest {
     long first() default 1;
 
     /**
-     * {@return the number of events per seed with faults enabled; then the cluster is healed and must make progress}
+     * {@return the number of events that each seed runs while faults are enabled; after these events, the faults are
+     * repaired and the cluster must make progress}
      */
     long events() default 5_000;
 
     /**
-     * {@return the only seeds to run, replayed as with the property; if empty (the default), the range above is run}
+     * {@return the only seeds to run, with the same detailed output as for the property {@code
+     * multipaxos.simulation.seed}; if the array is empty (the default), {@link #first} and {@link #seeds} select the
+     * seeds}
      */
     long[] seed() default {};
 

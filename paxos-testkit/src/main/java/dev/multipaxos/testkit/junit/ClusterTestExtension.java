@@ -15,7 +15,10 @@ import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Invokes a {@link ClusterTest} for each of its seeds. The annotation registers it, so tests need not name it. */
+/**
+ * Invokes a {@link ClusterTest} for each of its seeds. The annotation registers this extension, so tests need not
+ * register it themselves.
+ */
 public final class ClusterTestExtension implements TestTemplateInvocationContextProvider {
 
     /** Creates the extension. Called by JUnit. */
@@ -30,7 +33,10 @@ public final class ClusterTestExtension implements TestTemplateInvocationContext
         return AnnotationSupport.findAnnotation(context.getTestMethod(), ClusterTest.class);
     }
 
-    /** Returns a lazy stream, from which the next seed is requested after the previous one has run. */
+    /**
+     * Returns a lazy stream of invocations. JUnit requests the next seed from the stream only after the previous seed
+     * has run.
+     */
     @Override
     public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(ExtensionContext context) {
         ClusterTestPlan plan =

@@ -8,10 +8,11 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
- * The seeds and settings of a test, taken from the annotation unless a property overrides it.
+ * The seeds and settings of a test. Each value comes from the annotation, unless a property overrides that value.
  *
  * @param events the number of events per seed
- * @param eventsAreAsked whether a property set the number of events, so that a replay must set it too
+ * @param eventsAreAsked whether the number of events came from a property. If so, a replay must also set the number of
+ *     events.
  * @param replays whether the seeds are being replayed with detailed output
  * @param failuresMax the number of failures after which the remaining seeds are skipped
  */

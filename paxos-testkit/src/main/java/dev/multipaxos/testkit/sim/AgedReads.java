@@ -11,8 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Issues bounded-staleness and bookmark reads, and checks them against true time and the slots that any node had
- * executed by then. These reads return only the slot after which they ran. The other clients check results.
+ * Issues bounded-staleness reads and bookmark reads, and checks that each read is fresh enough. The check uses the
+ * simulation's true time, and the highest slot that any node had executed at each point in that time. These reads
+ * return only the number of the slot after which they ran. Checking the results of queries is left to the other
+ * simulated clients.
  */
 final class AgedReads {
 

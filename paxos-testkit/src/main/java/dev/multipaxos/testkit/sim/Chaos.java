@@ -9,7 +9,10 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/** Injects the faults that the seed selected at random intervals, and repairs them after a while. */
+/**
+ * Injects faults at random intervals, and repairs them after a while. Only the faults that the seed selected are
+ * injected. One injection is called a <i>strike</i>.
+ */
 final class Chaos {
 
     /** The faults that are injected at a point in time. The other faults are properties of a message, disk or clock. */
@@ -62,7 +65,8 @@ final class Chaos {
     // A separate generator, so that leadership transfers do not affect other random choices.
     private final SplittableRandom transferRandom;
 
-    // The current strike's generator, so that skipping a strike does not change the others.
+    // The random generator of the current strike. Each strike has its own generator, so that skipping a strike does not
+    // change the other strikes.
     private SplittableRandom random;
     private int strikes;
 
@@ -192,7 +196,9 @@ final class Chaos {
         }
     }
 
-    /** Clogs the nodes one after another, and unclogs them in a different order. */
+    /**
+     * Clogs the nodes one after another, which holds back their messages. Then unclogs the nodes in a different order.
+     */
     private void swizzle() {
         long step = duration() / 4 + 1;
         long allClogged = simulation.now() + step * swarm.quorums().voters();
@@ -223,7 +229,9 @@ final class Chaos {
         }
     }
 
-    /** Delays one kind of message to one node. A leader is preferred, because it receives most responses. */
+    /**
+     * Delays one kind of message to one node. A leader is preferred as that node, because it receives most responses.
+     */
     private void delayMessages(SimulatedNode node) {
         Class<? extends Message> kind = LATE_KINDS.get(random.nextInt(LATE_KINDS.size()));
         boolean toLeader = random.nextBoolean();
@@ -285,8 +293,9 @@ final class Chaos {
     }
 
     /**
-     * Delays prepares and accepts to one voter, and cuts the leader off from all other nodes. Those nodes may choose
-     * values without the two. The voter learns these values, and then receives its old leader's earlier proposals.
+     * Delays the {@code Prepare} and {@code Accept} messages to one voter, and cuts the leader off from every node
+     * except that voter. The remaining nodes may choose values without the leader and the voter. The voter learns the
+     * chosen values, and only then receives the delayed proposals of the old leader.
      */
     private void delayVoter(SimulatedNode voter) {
         long election = (long) swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
@@ -307,7 +316,7 @@ final class Chaos {
         }
     }
 
-    /** {@return the ballot in a message, which makes its receiver abandon all lower ballots} */
+    /** {@return the ballot in a message; a node that receives this ballot abandons all lower ballots} */
     private static Ballot ballotOf(Message message) {
         if (message instanceof Message.Prepare prepare) {
             return prepare.ballot();
@@ -321,7 +330,10 @@ final class Chaos {
         return Ballot.ZERO;
     }
 
-    /** Cuts a node's power immediately, during one of its next disk operations, or soon after it renames a file. */
+    /**
+     * Cuts a node's power at one of three moments: immediately, during one of the node's next disk operations, or soon
+     * after the node renames a file.
+     */
     private void losePower(SimulatedNode node) {
         if (random.nextBoolean()) {
             down(node, true);
@@ -356,8 +368,9 @@ final class Chaos {
     }
 
     /**
-     * Fills a node's disk for a long time, so that the node may also start or create a segment on a full disk. Often a
-     * little space is left, because the node should notice the shortage before a write fails.
+     * Fills a node's disk and keeps it full for a long time. The disk may therefore still be full when the node starts,
+     * or when the node creates a journal segment. Often a little space is left, because the node should notice the
+     * shortage before a write fails.
      */
     private void fillDisk(SimulatedNode node) {
         if (random.nextBoolean()) {
@@ -368,9 +381,10 @@ final class Chaos {
     }
 
     /**
-     * Corrupts a disk, either immediately or in one of its next writes. If that would affect too many disks, picks a
-     * disk that is already corrupt. Often the node then loses power, which exposes the corruption. Corruption starts
-     * only after bootstrap, which needs more nodes than normal operation.
+     * Corrupts a disk, either immediately or in one of its next writes. If corrupting another disk would leave too many
+     * disks corrupt, this method picks a disk that is already corrupt. Often the node then loses power, which exposes
+     * the corruption. No disk is corrupted until bootstrap is complete, because bootstrap needs more nodes than normal
+     * operation does.
      */
     private void damage(Fault fault, SimulatedNode drawn) {
         boolean founded = simulation.nodes().stream().allMatch(SimulatedNode::isConfirmed);
@@ -413,8 +427,8 @@ final class Chaos {
     }
 
     /**
-     * Delays the votes to the leader, so that no value is chosen for a while. A node that loses a vote then cannot know
-     * whether that vote was needed.
+     * Delays the votes on their way to the leader, so that no value is chosen for a while. If a node's disk loses one
+     * of its votes during that time, the node cannot know whether the vote was needed to choose a value.
      */
     private void holdBackVotes() {
         for (SimulatedNode leader : simulation.nodes()) {

@@ -16,8 +16,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The workload's state machine in one run of a node, checked against the contract of {@link StateMachine}. It is
- * periodically replaced by an instance restored from its snapshot, which exposes any state that a snapshot omits.
+ * Wraps the workload's state machine and checks it against the contract of {@link StateMachine}. A wrapper serves one
+ * run of a node, from a start to the next stop or crash. The wrapper periodically takes a snapshot and replaces the
+ * state machine with an instance restored from that snapshot. This replacement exposes any state that the snapshot
+ * omits.
  */
 final class CheckedMachine<C, R extends @Nullable Object> implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
 
@@ -33,8 +35,11 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     private StateMachine<C, R> inner;
     private final @Nullable CheckedStore store; // null if the state machine is not durable
-    private @Nullable StateMachine<C, R> copy; // if durable: the copy that ran in the last snapshot test
-    private long openedAt; // the slot that the store held at open; 0 if none or not durable
+    // for a durable state machine: the copy that ran in the last snapshot test
+    private @Nullable StateMachine<C, R> copy;
+    // the last slot that the store held when it was opened; 0 if the store held no slot or the state machine is not
+    // durable
+    private long openedAt;
     private @Nullable SnapshotTrial<C, R> trial; // the snapshot test in progress
     private long restoredAt; // the slot of the snapshot that the state was restored from, or 0
     private long slot;
@@ -46,7 +51,10 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     private int stateBytes; // the size of the state at that comparison
     private final List<C> since = new ArrayList<>(); // the commands executed since that comparison
 
-    /** Starts a run of a node. {@code files} holds the data that outlives the run, or is null if there is none. */
+    /**
+     * Starts a run of a node. {@code files} holds the data that survives a restart of the node. It is null if there is
+     * no such data.
+     */
     CheckedMachine(
             GuardedWorkload<C, R> workload,
             DeterminismCheck<C, R> determinismCheck,
@@ -167,7 +175,10 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         }
     }
 
-    /** Compares the whole state with that of the other replicas after this slot, if snapshots are canonical. */
+    /**
+     * Compares the whole state with the state that the other replicas had after this slot. The comparison is made only
+     * if snapshots are canonical, which means that equal states produce equal bytes.
+     */
     void compareState() {
         if (workload.isCanonical()) {
             Bytes state = workload.state(inner, this::describeNode);
@@ -236,7 +247,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         return store;
     }
 
-    /** Opens the store and resumes from its content. */
+    /** Opens the store and resumes from the slot that the store reports. */
     long open(CheckedStore own, Consumer<DurableStateMachine.Entry> entries) {
         long opened = own.open(entries);
         resetTo(Math.max(0, opened));

@@ -10,10 +10,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a workload's durable state machine, checked against the contract of {@link DurableStateMachine}. */
+/**
+ * Checks a workload's durable state machine against the contract of {@link DurableStateMachine}. An instance serves one
+ * run of a node, from a start to the next stop or crash.
+ */
 final class CheckedStore {
 
-    private static final int REMEMBERED = 16; // One in this many slots is saved as a rollback point for a power loss.
+    // After one in this many slots, the store is saved as a state that a power loss can roll back to.
+    private static final int REMEMBERED = 16;
 
     private final GuardedWorkload<?, ?> workload;
     private final DurableStateMachine<?, ?> machine;

@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Generates the cluster's requests, both from applications on the members and from remote clients. */
+/**
+ * Generates the requests that the cluster receives. They come from applications that run on the members and from remote
+ * clients.
+ */
 final class Clients {
 
     private static final int QUERIES = 4; // one in this many calls is a query
@@ -28,7 +31,7 @@ final class Clients {
     private final long callsMax;
     private long asked;
 
-    /** A pending call at a member. It must complete by {@code dueMicros}, unless the member is paused then. */
+    /** A pending call at a member. It must complete by {@code dueMicros}, unless the member is paused at that time. */
     record Open(SimulatedNode node, int life, long id, long dueMicros, CompletableFuture<@Nullable Void> ended) {}
 
     Clients(
@@ -94,7 +97,7 @@ final class Clients {
         }
     }
 
-    /** {@return whether another call is allowed, because clients stop after a maximum number of calls} */
+    /** {@return whether another call is allowed; the clients stop once they have made the maximum number of calls} */
     boolean mayAsk() {
         return asked++ < callsMax;
     }
@@ -115,7 +118,10 @@ final class Clients {
         }
     }
 
-    /** Issues a query at a member, if the workload has one, and runs the callback on success. */
+    /**
+     * Issues a query at a member and runs the callback if the query succeeds. If the workload supplies no query, the
+     * callback runs immediately.
+     */
     void read(SimulatedNode node, Duration deadline, Runnable answered) {
         Load.Call query = simulation.load().query(node.id());
         if (query == null) {
@@ -153,7 +159,7 @@ final class Clients {
         });
     }
 
-    /** Makes a call that completes asynchronously. It never completes if the node's run ends first. */
+    /** Makes a call that completes asynchronously. If the node stops or crashes first, the call never completes. */
     private void await(
             SimulatedNode node,
             long id,

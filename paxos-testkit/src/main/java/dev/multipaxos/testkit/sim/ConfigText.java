@@ -62,7 +62,9 @@ final class ConfigText {
         };
     }
 
-    /** Parses a set of faults. {@code A+B} selects these faults, and {@code -A-B} selects all others. */
+    /**
+     * Parses a set of faults. {@code A+B} selects faults A and B, and {@code -A-B} selects all faults except A and B.
+     */
     private static Set<Fault> drawable(String value) {
         if (value.equals(ALL)) {
             return EnumSet.allOf(Fault.class);

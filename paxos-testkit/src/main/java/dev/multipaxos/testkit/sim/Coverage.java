@@ -4,14 +4,18 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Counts how often each fault was injected and each situation was reached. Not thread-safe. */
-@SuppressWarnings("EnumOrdinal") // ordinals index counters that are updated per event and never leave the process
+/**
+ * Counts how often each {@link Fault} was injected and how often each {@link Situation} was reached. Each fault and
+ * each situation is a <i>coverage point</i>. Not thread-safe.
+ */
+// the ordinals are indexes into counters, which are updated per event and never leave the process
+@SuppressWarnings("EnumOrdinal")
 public final class Coverage {
 
     private final long[] faults = new long[Fault.values().length];
     private final long[] situations = new long[Situation.values().length];
 
-    /** Creates a coverage with all counts at zero. */
+    /** Creates an instance in which all counts are zero. */
     public Coverage() {}
 
     void hit(Fault fault) {
@@ -61,7 +65,7 @@ public final class Coverage {
         return SimulationConfig.DEFAULT.faults().size() + Situation.values().length;
     }
 
-    /** {@return the names of the points that were never hit, faults first} */
+    /** {@return the names of the coverage points that were never reached, with faults listed before situations} */
     public List<String> missing() {
         List<String> missing = new ArrayList<>();
         for (Fault fault : SimulationConfig.DEFAULT.faults()) {

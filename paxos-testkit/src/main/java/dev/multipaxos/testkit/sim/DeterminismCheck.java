@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks determinism. It records the first result of each command and the first state after each slot. Every other
- * node, and every later incarnation of the same node, must reproduce them.
+ * Checks determinism. This class records the result of each command and the state after each slot, as first reported by
+ * any node. Every other node must reproduce those results and states, and so must the same node after a restart.
  */
 final class DeterminismCheck<C, R extends @Nullable Object> {
 
@@ -38,12 +38,12 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
         this.workload = workload;
     }
 
-    /** {@return the log positions of all calls and session ends} */
+    /** {@return the log positions at which calls were executed and sessions ended} */
     ExecutionTimes executionTimes() {
         return executionTimes;
     }
 
-    /** Checks the result of a command against its first execution. */
+    /** Checks that a command returned the same result as in its first execution. */
     void answered(long id, long slot, C command, R answer, Bytes encoded, Supplier<String> owner) {
         while (answers.size() <= id) {
             answers.add(null);
@@ -89,7 +89,7 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
      * @param slot the slot that the store reports
      * @param state a snapshot of the store
      * @param owner describes the node
-     * @param why the reason why the state must equal the state after that slot
+     * @param why the reason why the store's state must equal the state that was recorded after that slot
      */
     void holds(long slot, Bytes state, Supplier<String> owner, String why) {
         Seen first = states.get(slot);

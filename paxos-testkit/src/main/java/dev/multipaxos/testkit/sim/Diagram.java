@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A space–time diagram of the last steps of a run. Nodes are vertical lines, time runs downward, and messages are
- * arrows from sender to receiver. Rows are events rather than time intervals, so that busy periods stay legible.
- * Repeated identical heartbeats, their responses, and repeatedly lost messages are only counted.
+ * arrows from sender to receiver. Each row represents an event rather than a time interval, so that busy periods stay
+ * legible. Some messages are counted instead of drawn: repeated identical heartbeats, the responses to those
+ * heartbeats, and repeated messages that are lost.
  */
 final class Diagram {
 
@@ -25,7 +26,7 @@ final class Diagram {
     private static final double THIN_ROW = 14;
     private static final double HEAD = 58;
     private static final int LABEL_CHARS_MAX = 64;
-    private static final int QUIET_MIN = 5; // smaller counts of hidden messages are carried over
+    private static final int QUIET_MIN = 5; // the count of hidden messages gets its own row once it reaches this number
 
     private static final String STYLE = """
             text { font: 10.5px 'DejaVu Sans', Verdana, sans-serif; fill: #1f2328; paint-order: stroke; stroke: #fff; stroke-width: 3px; stroke-linejoin: round }
@@ -112,8 +113,8 @@ final class Diagram {
     // ---- selecting steps ----
 
     /**
-     * Finds the messages to hide: those that equal the previous message of their type on the same link, and are a
-     * heartbeat, a heartbeat response, a Holds, or lost.
+     * Finds the messages to hide. A message is a repeat if it equals the previous message of its type on the same link.
+     * A repeat is hidden if it was lost, or if it is a heartbeat, a heartbeat response or a {@code Holds} message.
      */
     private void findQuiet() {
         Map<List<Object>, Message> last = new HashMap<>();

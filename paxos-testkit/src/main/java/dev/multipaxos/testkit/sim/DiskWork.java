@@ -23,7 +23,10 @@ final class DiskWork {
         this.disk = disk;
     }
 
-    /** Runs an operation and returns whether it succeeded. If not, the node is down. */
+    /**
+     * Runs an operation and returns whether it succeeded. If the operation failed, the node is down when this method
+     * returns.
+     */
     boolean onDisk(Work work) {
         try {
             work.run();
@@ -47,7 +50,7 @@ final class DiskWork {
     }
 
     /**
-     * Runs a non-essential operation, which may fail with a disk error without stopping the node.
+     * Runs a non-essential operation. If the operation fails with a disk error, the node need not stop.
      *
      * @return whether the node is still running
      */
@@ -65,14 +68,17 @@ final class DiskWork {
         return up;
     }
 
-    /** Runs a scrub step. Unreadable data is left for the next round. */
+    /**
+     * Runs one step of a scrub, the background check for corrupt data. Data that cannot be read is left for the next
+     * round of the scrub.
+     */
     boolean scrub(Work step) {
         return runTolerating(step, () -> node.note(Step.Kind.NOTE, () -> "fails to read during a scrub"));
     }
 
     /**
-     * Handles a disk failure. A node restarts after an I/O failure and must be replaced after corruption. Any other
-     * failure is a violation.
+     * Handles a disk failure. After an I/O failure, the node restarts. After corruption, the node must be replaced. Any
+     * other failure is a violation.
      */
     void fails(Throwable e, Situation situation, String otherwise) {
         boolean lost = disk.isFound(e);
@@ -89,7 +95,7 @@ final class DiskWork {
         }
     }
 
-    /** Schedules a corruption of the disk for when the node next writes a vote. */
+    /** Schedules a corruption of the disk. The corruption happens the next time that the node writes a vote. */
     void atNextVote(Runnable damage) {
         atNextVote = damage;
     }

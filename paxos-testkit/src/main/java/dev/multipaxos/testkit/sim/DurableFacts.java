@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The expected content of one node's disk across all its runs: the appended records, how many of them were synced,
- * and the state that they imply.
+ * Tracks what one node's disk should contain, across all restarts of the node. This class holds the appended records,
+ * the number of those records that were synced, and the state that the records imply.
  */
 final class DurableFacts {
 
@@ -27,8 +27,8 @@ final class DurableFacts {
     private long position;
     private final TreeMap<Long, Integer> durableAt =
             new TreeMap<>(); // The number of durable records, by journal position.
-    private int lost; // records appended but not found at the last start
-    private int keptUnsynced; // unsynced records found at the last start
+    private int lost; // the number of appended records that the last start did not find
+    private int keptUnsynced; // the number of unsynced records that the last start found
     private boolean corruptionReported; // whether the last start reported corruption
     private int lives; // the number of starts that read the disk
 
@@ -37,11 +37,14 @@ final class DurableFacts {
     private final SnapshotFacts snapshots;
     private long installed; // the highest snapshot slot that the journal records as installed
     private long trimmedUpTo; // the durable trim point
-    private long trimsUpTo; // the requested trim point, which may be higher
-    private int restated; // Records before this index that belong to no slot were rewritten.
+    private long trimsUpTo; // the requested trim point, which may be higher than the durable trim point
+    // If a record lies before this index and belongs to no slot, it has been appended again and is obsolete.
+    private int restated;
     private final Map<Integer, PeerStorageRecord> pinned =
-            new TreeMap<>(); // The latest run of each peer that the journal records.
-    private final BitSet valued = new BitSet(); // by slot: the journal has a value, or had one in this run
+            // For each peer: the journal's record of that peer with the highest boot count (number of starts).
+            new TreeMap<>();
+    // by slot: whether the journal has held a value for the slot since the node last started
+    private final BitSet valued = new BitSet();
     private final List<Ballot> votes = new ArrayList<>(); // the ballot of the last vote in each slot, from slot 1
 
     DurableFacts(int node) {
@@ -86,8 +89,9 @@ final class DurableFacts {
 
     /**
      * Called before the node records that a snapshot up to this slot is installed. The snapshot must be on disk now, or
-     * must have been on disk when the install was first recorded. The snapshot may be corrupted before the record is
-     * durable, and the record can still be recovered if its fsync was in flight when the power failed.
+     * must have been on disk when the install was first recorded. The check is made at this point because the snapshot
+     * may be corrupted before the install record is durable. If the power fails while the record's fsync is in flight,
+     * recovery may still find the record.
      */
     void checkInstalled(long slot) {
         check(
@@ -152,13 +156,19 @@ final class DurableFacts {
         }
     }
 
-    /** {@return the latest run of a peer that the journal records, or null} */
+    /**
+     * {@return the journal's record of the given peer with the highest boot count, or null if the journal has no record
+     * of the peer}
+     */
     @Nullable
     PeerStorageRecord peerStorageRecord(int other) {
         return pinned.get(other);
     }
 
-    /** {@return the boot count of that run, or 0 if there is none} */
+    /**
+     * {@return the highest boot count that the journal records for the given peer, or 0 if the journal has no record of
+     * the peer}
+     */
     long knownLife(int other) {
         PeerStorageRecord known = peerStorageRecord(other);
         return known == null ? 0 : known.bootCount();
@@ -175,7 +185,7 @@ final class DurableFacts {
 
     // ---- trimming ----
 
-    /** Notes that the journal durably records an installed snapshot up to this slot. */
+    /** Called when the journal durably records that a snapshot of the given slot is installed. */
     void installed(long slot) {
         installed = Math.max(installed, slot);
         chosenUpTo(slot);
@@ -186,7 +196,8 @@ final class DurableFacts {
     }
 
     /**
-     * Notes that records up to this slot may be removed, as may records before this position that belong to no slot.
+     * Notes that the records of slots up to {@code upTo} may be removed. Records that belong to no slot may also be
+     * removed, if they lie before the journal position {@code restatedFrom}.
      */
     void trims(long upTo, long restatedFrom) {
         check(
@@ -216,12 +227,15 @@ final class DurableFacts {
         return trimmedUpTo;
     }
 
-    /** {@return whether the last start found the beginning of the journal trimmed} */
+    /** {@return whether the last start found that the beginning of the journal had been trimmed} */
     boolean wasTrimmed() {
         return first > 0;
     }
 
-    /** {@return the first slot up to the given one with neither a value nor a snapshot on disk, or 0 if none} */
+    /**
+     * {@return the first slot for which the disk holds neither a value nor a snapshot, or 0 if there is no such slot up
+     * to {@code upTo}}
+     */
     long firstMissing(long upTo) {
         int slot = valued.nextClearBit((int) Math.min(snapshots.upTo(), upTo) + 1);
         return slot <= upTo ? slot : 0;
@@ -251,7 +265,10 @@ final class DurableFacts {
         chosenUpTo = Math.max(chosenUpTo, slot);
     }
 
-    /** Checks the recovered state against the state that was durable before, and records coverage. */
+    /**
+     * Checks the recovered state against the state that was durable before the restart. Also records which coverage
+     * situations the recovery reached.
+     */
     void checkRecovered(SimulatedNode node, Observer observer) {
         check(
                 node.replica().chosenUpTo() >= trimmedUpTo(),

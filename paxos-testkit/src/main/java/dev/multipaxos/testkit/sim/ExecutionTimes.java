@@ -6,8 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Records the log position at which each call was executed and each session ended, for specifications whose results
- * depend on that.
+ * Records the log position at which each call was executed and each session ended. Some specifications need these
+ * positions to compute their results.
  */
 final class ExecutionTimes {
 
@@ -19,7 +19,10 @@ final class ExecutionTimes {
     private final Map<Long, Moment> calls = new HashMap<>(); // by id
     private final Map<Long, Long> ends = new HashMap<>(); // log positions, by session
 
-    /** Records the execution of a command. Other checks ensure that it is the same on every node. */
+    /**
+     * Records the execution of a command. Other checks ensure that every node executes the command at the same
+     * position.
+     */
     void executed(long id, Context at, int index) {
         calls.put(id, new Moment(place(at, index), at.slot(), at.logTime(), at.session()));
     }
@@ -38,7 +41,10 @@ final class ExecutionTimes {
         return at.slot() << INDEX_BITS | index;
     }
 
-    /** {@return the call with its log position, which is the start of the log if it was never executed} */
+    /**
+     * {@return the call together with its log position; a call that was never executed is placed at the start of the
+     * log}
+     */
     <C> Timed<C> timed(long id, C command) {
         Moment moment = calls.getOrDefault(id, new Moment(0, 0, Instant.EPOCH, 0));
         return new Timed<>(

@@ -9,9 +9,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs consecutive seeds, each on one thread, until enough have passed or one fails. The reported failure does not
- * depend on the number of threads, because seeds are assigned in order and the failing seed with the lowest index is
- * reported.
+ * Runs consecutive seeds until enough seeds have passed or a seed fails. Each seed runs on a single thread. The
+ * reported failure does not depend on the number of threads, because seeds are assigned in order and the failing seed
+ * with the lowest index is reported.
  */
 final class Exploration {
 
@@ -27,7 +27,7 @@ final class Exploration {
 
     private final long begun = System.nanoTime();
     private final Coverage coverage = new Coverage();
-    private long assigned; // guarded by this, as are the fields below
+    private long assigned; // this field and the fields below are guarded by this object's lock
     private long done;
     private long happened;
     private long choices;
@@ -143,7 +143,7 @@ final class Exploration {
                 coverage);
     }
 
-    /** {@return a hash of all events in all seeds, which is the same for the same seeds on any machine} */
+    /** {@return a hash of all events in all seeds; the same seeds produce the same hash on any machine} */
     synchronized long traceHashes() {
         return traceHashes;
     }

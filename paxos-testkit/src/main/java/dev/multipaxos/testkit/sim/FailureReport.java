@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Writes a violation as a Markdown page and a diagram of the message exchange. */
+/** Writes the report for a violation. The report consists of a Markdown page and a diagram of the message exchange. */
 final class FailureReport {
 
     private static final int ROWS_DRAWN = 90;
@@ -18,7 +18,7 @@ final class FailureReport {
      * Creates a report.
      *
      * @param found the original violation
-     * @param smallest the shrunk violation, with a trace
+     * @param smallest the violation from the smallest failing run that shrinking found. It must include a trace.
      */
     FailureReport(Violation found, Violation smallest) {
         this.found = found;

@@ -1,38 +1,42 @@
 package dev.multipaxos.testkit.sim;
 
 /**
- * The faults that a {@link Simulation} can inject. Each seed selects only a few, because frequent faults mask rare
- * ones.
+ * The faults that a {@link Simulation} can inject. Each seed selects only a few faults, because frequent faults mask
+ * rare faults.
  */
 public enum Fault {
     /** Messages are lost. */
     LOSS,
-    /** Messages arrive twice, the second time perhaps much later. */
+    /** Messages arrive twice. The second copy may arrive much later than the first. */
     DUPLICATION,
     /** Messages are reordered: a message may take a hundred times as long as the next one. */
     REORDERING,
-    /** Bytes of a message are corrupted in transit, and the frame checksum detects it. */
+    /** Bytes of a message are corrupted in transit. The frame checksum detects the corruption. */
     FLIPPED_BYTES,
-    /** One direction between two nodes is cut. */
+    /** The link between two nodes is cut in one direction. */
     ONE_WAY_CUT,
     /** The nodes are split into two groups that cannot communicate. */
     PARTITION,
     /** A node's incoming and outgoing messages are held back and then delivered in a burst. */
     CLOG,
-    /** All nodes are clogged one after the other, and released in a different order. */
+    /** {@link #CLOG} is applied to all nodes, one after the other. The nodes are then released in a different order. */
     SWIZZLE_CLOG,
     /** The leader is cut off in one or both directions. */
     LEADER_CUT_OFF,
-    /** Messages of one type to one node are held back and arrive several elections late. */
+    /** One node's incoming messages of one type are held back, and arrive several election timeouts late. */
     LATE_MESSAGES,
     /**
-     * The leader is paused while another leader is elected. After it resumes, it learns of no higher ballot for a
-     * while. Another node loses contact with the later leaders and communicates with the old leader.
+     * The leader is paused while another leader is elected. After the old leader resumes, it does not learn of any
+     * higher ballot for a while. Meanwhile, one other node loses contact with the newer leaders and communicates with
+     * the old leader.
      */
     LEADER_UNTOLD,
     /** The leader is paused while its leases are valid or being granted. The other nodes may restart immediately. */
     LATE_GRANTS,
-    /** The leader reaches only one other node, which receives its prepare and accept requests with a long delay. */
+    /**
+     * The leader can reach only one other node. That node receives the leader's {@code Prepare} and {@code Accept}
+     * messages with a long delay.
+     */
     LATE_VOTER,
     /** A process is killed. Its disk keeps all writes, synced or not. */
     KILL,
@@ -46,27 +50,36 @@ public enum Fault {
     ROLLING_RESTART,
     /** A write or fsync fails. The node stops and restarts without its page cache. */
     IO_ERROR,
-    /** A read fails while the node serves other nodes or starts. The next read succeeds. */
+    /** A disk read fails while the node is starting or is serving data to other nodes. The next read succeeds. */
     READ_ERROR,
     /** The disk fills up, and space becomes available again after a while. */
     DISK_FULL,
-    /** A power loss keeps any subset of the unsynced directory changes, not only a prefix. */
+    /**
+     * Any subset of the unsynced directory changes may survive a power loss. Without this fault, only a prefix of those
+     * changes survives.
+     */
     REORDERED_NAMES,
     /** A bit of stored data flips, or a sector is zeroed. */
     ROT,
-    /** A disk acknowledges a write but never performs it. The page cache hides this for a while. */
+    /** A disk acknowledges a write but never performs it. The page cache hides the missing write for a while. */
     LOST_WRITE,
     /** A write lands at the wrong disk location and is missing from the right one. */
     MISDIRECTED_WRITE,
-    /** An fsync fails, and the unwritten pages appear written from then on. The process restarts without a reboot. */
+    /**
+     * An fsync fails, and from then on the page cache treats the unwritten pages as if they had been written. The
+     * process restarts, but the machine does not reboot.
+     */
     LYING_PAGE_CACHE,
-    /** A node is started on a wiped disk. It must be rejected, and is lost. */
+    /** A node is started on a wiped disk. Its peers must reject it, and the cluster loses that node permanently. */
     WIPED_DISK,
-    /** A node restarts on a stale copy of its disk, possibly after failed starts. It must be rejected, and is lost. */
+    /**
+     * A node restarts on a stale copy of its disk, possibly after failed starts. Its peers must reject it, and the
+     * cluster loses that node permanently.
+     */
     OLD_DISK,
     /**
-     * A second process starts with a node's id and an empty directory or a stale copy of the disk. It must be rejected,
-     * and the original node continues.
+     * A second process starts with the id of a running node. The process uses either an empty directory or a stale copy
+     * of that node's disk. The second process must be rejected, and the original node continues.
      */
     TWIN,
     /** The disk performs only part of a write and reports the shorter length. */
@@ -94,18 +107,18 @@ public enum Fault {
     /** Members have zones, and quorums count zones. This is not a failure. */
     ZONES,
     /**
-     * A member or a joining node is started on the store of another cluster, whose log is longer or shorter. The start
-     * must fail.
+     * A member or a joining node is started with a state machine store that belongs to another cluster. The other
+     * cluster's log may be longer or shorter than this cluster's log. The start must fail.
      */
     FOREIGN_STORE,
     /**
-     * A node connects with the data directory of another cluster that has the same bootstrap configuration and a longer
-     * or shorter log. It must be rejected.
+     * A node that uses a data directory from another cluster connects to this cluster. The other cluster has the same
+     * bootstrap configuration, and its log may be longer or shorter than this cluster's log. The node must be rejected.
      */
     FOREIGN_DIRECTORY,
     /**
-     * A joining node of an earlier version announces and offers the state of another cluster. No node may accept that
-     * state.
+     * A joining node runs an earlier version and holds the state of another cluster. It announces that state and offers
+     * it to other nodes. No node may accept that state.
      */
     FOREIGN_JOINER;
 

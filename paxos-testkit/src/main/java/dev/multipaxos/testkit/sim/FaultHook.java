@@ -8,8 +8,8 @@ import dev.multipaxos.storage.disk.Disk;
 import java.util.function.LongConsumer;
 
 /**
- * Hooks with which a test plants a bug, to verify that the simulation detects it. All hooks sit between the components
- * of a node, never inside them.
+ * Hooks that let a test inject a bug, in order to verify that the simulation detects the bug. All hooks act at the
+ * boundaries between a node's components, never inside a component.
  */
 interface FaultHook {
 

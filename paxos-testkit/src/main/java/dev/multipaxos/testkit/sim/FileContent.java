@@ -7,11 +7,12 @@ import java.util.SplittableRandom;
 
 /**
  * The content of one simulated file: the bytes that a reader sees, the synced bytes, and the places where the disk
- * silently differs from them.
+ * silently holds other data.
  *
- * <p><b>Where corruption is injected.</b> A journal cannot distinguish a torn tail from a last batch that is corrupted
- * before any mark follows it ({@code docs/internals/storage.md}, Limits). A journal is therefore corrupted only below
- * its last synced batch, whose header is such a mark. Every such corruption must be detected.
+ * <p><b>Where corruption is injected.</b> If the last batch of a journal is corrupted before any later header has been
+ * written, recovery cannot distinguish the corruption from a torn write at the end of the journal ({@code
+ * docs/internals/storage.md}, Limits). The simulation therefore corrupts a journal only at positions before the last
+ * synced batch. The header of that batch then follows the corrupted data. Every such corruption must be detected.
  */
 final class FileContent {
     static final int SECTOR_BYTES = 512;
@@ -38,7 +39,7 @@ final class FileContent {
     private final List<Write> unforced = new ArrayList<>();
     private final List<Hidden> hidden = new ArrayList<>();
     private int marked; // the start of the last synced batch of a journal
-    private boolean lied; // an fsync failed, and its pages have appeared clean since
+    private boolean lied; // whether an fsync failed and left its unwritten pages marked as clean
 
     /**
      * Creates an empty file.
@@ -50,8 +51,8 @@ final class FileContent {
     }
 
     /**
-     * Turns the file into a journal segment, written in batches from the start. Used for the reserve and for recycled
-     * segments.
+     * Turns the file into a journal segment, which is written in batches from the start of the file. This happens to
+     * recycled segments, and to the file that reserves space for use on a full disk.
      */
     void becomeJournal() {
         journal = true;
@@ -112,7 +113,10 @@ final class FileContent {
         return Arrays.copyOfRange(source, from, Math.min(write.end(), source.length));
     }
 
-    /** Writes whole pages, including data that an earlier failed fsync left in them, but not pages truncated since. */
+    /**
+     * Writes whole pages, including any data that an earlier failed fsync left in those pages. Pages that have since
+     * been truncated from the file are not written.
+     */
     private void putPages(Write write) {
         int to = Math.min(size, (write.end() + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES);
         int from = Math.min(to, write.position / PAGE_BYTES * PAGE_BYTES);
@@ -151,7 +155,8 @@ final class FileContent {
     }
 
     /**
-     * Reverts each sector, and the size, to its state after any of the unsynced writes. Then reveals hidden corruption.
+     * Simulates a power loss. Each sector independently keeps a random prefix of the unsynced writes, and so does the
+     * file size. Corruption that the page cache was hiding then becomes visible.
      */
     void losePower(SplittableRandom random, int sectorBytes) {
         if (unforced.isEmpty() && hidden.isEmpty() && !lied) {
@@ -196,7 +201,7 @@ final class FileContent {
         unforced.clear();
     }
 
-    /** {@return a copy with the actual content of the disk after all unsynced writes have been flushed} */
+    /** {@return a copy that holds the content that the disk would actually have if all unsynced writes were flushed} */
     FileContent onDisk() {
         FileContent onDisk = copy();
         onDisk.force();
@@ -237,7 +242,7 @@ final class FileContent {
         now = put(now, position, bytes);
     }
 
-    /** Places a misdirected write here. It becomes visible when the page cache is dropped. */
+    /** Places a misdirected write in this file. The write becomes visible when the page cache is dropped. */
     void hide(int position, byte[] bytes) {
         hidden.add(new Hidden(position, bytes));
     }

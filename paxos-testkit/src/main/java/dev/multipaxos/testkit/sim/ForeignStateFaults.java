@@ -81,7 +81,10 @@ final class ForeignStateFaults {
         return new Value.Batch(node.clock().currentTimeMillis(), Commands.encode(List.of(open)));
     }
 
-    /** Starts a copy of the member, or a joining node on an empty disk, with a store of the other cluster. */
+    /**
+     * Starts a node whose state machine store belongs to the other cluster. That node is either a copy of the given
+     * member or a joining node with an empty disk.
+     */
     private void startOnStore(SimulatedNode node, IsolatedNode other, List<Value> log, SplittableRandom random) {
         boolean joins = random.nextBoolean();
         boolean isBound = !joins || random.nextBoolean();
@@ -104,8 +107,8 @@ final class ForeignStateFaults {
     }
 
     /**
-     * Connects a node that uses the other cluster's data directory, as a member or a joining node. The directory has
-     * met no peer, so only its log identifies the cluster.
+     * Connects a member or a joining node that uses a data directory from the other cluster. The directory holds no
+     * record of any peer, so only the log in the directory shows which cluster it belongs to.
      */
     private void connectDirectory(SimulatedNode node, IsolatedNode other, List<Value> log, SplittableRandom random) {
         int id = 1 + random.nextInt(joinerId);
@@ -140,7 +143,10 @@ final class ForeignStateFaults {
         files.append(1, RecordCodec.kind(record), slot, slot, 0, 0, RecordCodec.head(record), RecordCodec.body(record));
     }
 
-    /** Connects a joining node of an earlier version, which does not verify its store and is therefore admitted. */
+    /**
+     * Connects a joining node that runs an earlier version. That version does not verify its state machine's store, so
+     * the node is admitted.
+     */
     private void connectJoiner(SimulatedNode node, List<Value> log, SplittableRandom random) {
         Bytes founding = node.foundingRecord();
         long cluster = BootstrapConfigCodec.clusterId(founding);
@@ -181,8 +187,8 @@ final class ForeignStateFaults {
     }
 
     /**
-     * Sends the node a message from the foreign joiner. The checks of agreement, validity and liveness fail if the node
-     * trusts it.
+     * Sends the given node a message from the joining node that holds the other cluster's state. If the receiver trusts
+     * the message, the checks of agreement, validity and liveness fail.
      */
     private void claim(SimulatedNode node, Envelope envelope, long progress, SplittableRandom random) {
         long next = node.replica().chosenUpTo() + 1;
@@ -197,7 +203,7 @@ final class ForeignStateFaults {
         node.receive(joinerId, SimulatedTransport.frame(PeerCodec.head(envelope, message), PeerCodec.body(message)));
     }
 
-    /** Checks that the node knows of no chosen slot for which no member has voted. */
+    /** Checks that the node does not consider a slot chosen unless some member has voted in that slot. */
     void checkProgress(SimulatedNode node) {
         if (!swarm.has(Fault.FOREIGN_JOINER)) {
             return;

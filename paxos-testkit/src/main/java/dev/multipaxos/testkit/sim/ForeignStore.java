@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The store of a durable state machine that has applied another cluster's log. It must not change afterwards. */
+/**
+ * The store of a durable state machine that has applied another cluster's log. After that log has been applied, the
+ * store must not change.
+ */
 final class ForeignStore extends IsolatedNode.AnyState implements DurableStateMachine<Bytes, Bytes> {
 
     private final Map<Bytes, Entry> entries = new LinkedHashMap<>();
@@ -24,8 +27,8 @@ final class ForeignStore extends IsolatedNode.AnyState implements DurableStateMa
     /**
      * Applies the log.
      *
-     * @param storageId the storage that the store is bound to; 0 for the store of an earlier version, which has no
-     *     binding
+     * @param storageId the storage id of the data directory that the store is bound to. Use 0 for a store that was
+     *     written by an earlier version, because such a store is not bound to any directory.
      */
     ForeignStore(List<Value> log, SessionRules rules, long storageId, long cluster) {
         Execution<Bytes, Bytes> execution = new Execution<>(this, Codec.bytes(), Codec.bytes(), new Sessions(rules));

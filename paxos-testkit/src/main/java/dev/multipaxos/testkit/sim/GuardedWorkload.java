@@ -18,8 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a workload that may be buggy. Its exceptions and failed checks become an {@link AssertionError} that names the
- * operation. The first error is retained, because a future or a thread's loop may swallow the thrown exception.
+ * Wraps a workload that may be buggy. If the workload throws an exception or fails a check, the wrapper throws an
+ * {@link AssertionError} that identifies the operation. The first error is retained, because a future or a thread's
+ * loop may swallow the thrown exception.
  */
 final class GuardedWorkload<C, R extends @Nullable Object> {
 
@@ -106,7 +107,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     // ---- codecs
 
-    /** Encodes a command that a client is about to send, and checks that it can be decoded. */
+    /** Encodes a command that a client is about to send, and checks that the encoded bytes can be decoded. */
     Bytes asked(C command) {
         Bytes encoded = encoded(commands, command);
         int max = workload.commandBytesMax();
@@ -156,7 +157,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     // ---- state machines
 
-    /** {@return the state machines' storage locations outside the simulation} */
+    /** {@return the locations outside the simulation in which the state machines store their data} */
     Places places() {
         return places;
     }
@@ -166,7 +167,10 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         return guard(() -> "workload: stateMachine()", () -> workload.stateMachine(place));
     }
 
-    /** {@return a new state machine that belongs to no node and is driven like a non-durable one} */
+    /**
+     * {@return a new state machine that belongs to no node; even if it is durable, the caller uses it as if it were
+     * not}
+     */
     StateMachine<C, R> machine() {
         Store files = new Store(places);
         StateMachine<C, R> machine = machine(files.next(0, 1));

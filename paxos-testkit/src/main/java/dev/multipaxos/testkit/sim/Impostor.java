@@ -3,17 +3,17 @@ package dev.multipaxos.testkit.sim;
 import dev.multipaxos.PaxosException.StorageRefused.Reason;
 
 /**
- * An impostor: a process that uses a node's id without that node's current storage. It must be refused, must stop, and
- * must never vote.
+ * An impostor: a process that uses a node's id but does not have that node's current data directory. The peers must
+ * refuse the impostor. The impostor must then stop, and it must never vote.
  */
 enum Impostor {
     /** The node itself, whose disk was wiped. */
     WIPED(Reason.LOST_MEMORY, Situation.WIPED_NODE_REFUSED),
     /** The node itself, on an older copy of its disk. */
     OLD_COPY(Reason.OLD_COPY, Situation.OLD_COPY_REFUSED),
-    /** A second process beside the node, with an empty directory. */
+    /** A second process that runs alongside the node and has an empty directory. */
     EMPTY_TWIN(Reason.LOST_MEMORY, Situation.TWIN_REFUSED),
-    /** A second process beside the node, on an older copy of its disk. */
+    /** A second process that runs alongside the node and uses an older copy of the node's disk. */
     COPIED_TWIN(Reason.OLD_COPY, Situation.TWIN_REFUSED);
 
     private final Reason reason;
@@ -24,17 +24,20 @@ enum Impostor {
         this.refused = refused;
     }
 
-    /** {@return the reason with which it must stop} */
+    /** {@return the reason that the impostor must report when it stops} */
     Reason reason() {
         return reason;
     }
 
-    /** {@return the situation that is reached when it stops} */
+    /** {@return the situation that is reached when the impostor stops} */
     Situation refused() {
         return refused;
     }
 
-    /** {@return whether it has a different storage, which may never vote, instead of an older copy} */
+    /**
+     * {@return whether the impostor started on an empty disk rather than on an older copy; such an impostor has a
+     * different storage id and must never vote}
+     */
     boolean isEmpty() {
         return reason == Reason.LOST_MEMORY;
     }

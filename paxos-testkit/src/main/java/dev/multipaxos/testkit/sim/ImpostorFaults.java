@@ -16,18 +16,19 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Starts a {@link Impostor} in place of a node or alongside it, and checks that no peer mistakes it for the node. A
- * replaced node is lost permanently, so this counts as corruption, which is limited so that the other nodes still form
- * a quorum.
+ * Starts an {@link Impostor} in place of a node or alongside the node, and checks that no peer mistakes the impostor
+ * for the node. A node that an impostor replaces is lost permanently, so the simulation counts that node as corrupted.
+ * The number of corrupted nodes is limited, so that the other nodes still form a quorum.
  *
- * <p>After a restart, peers remember only part of the state that they saw of a storage. A copy is therefore used only
- * when it is so old that the peers' durable state suffices to detect it. A copy that restarts often enough, or that
- * meets a peer whose disk has lost that state, may be admitted. The simulated operator then stops it before it sends
- * any message.
+ * <p>A peer that restarts remembers only part of what it had observed about another node's disk. The simulation
+ * therefore uses a copy of a disk only when the copy is old enough for the peers to detect it from their durable
+ * records. A copy may still be admitted if it restarts often enough, or if it meets a peer whose disk has lost those
+ * records. The simulated operator then stops the copy before the copy sends any message.
  */
 final class ImpostorFaults {
 
-    private static final int LIVES_BEHIND = 2; // keeps a copy's next boot count below the one that peers know
+    // keeps a copy's next boot count (number of starts) below the boot count that the peers have recorded
+    private static final int LIVES_BEHIND = 2;
     private static final int STARTS_MAX = 400;
     private static final int ATTEMPTS_MAX = 50;
 
@@ -35,8 +36,9 @@ final class ImpostorFaults {
     private record Copy(SimulatedDisk disk, long life) {}
 
     /**
-     * A copy whose boot count was inflated by isolated restarts. It was taken at boot count {@code life}, and first
-     * meets its peers at boot count {@code firstContact}, with the given restart token.
+     * A disk copy whose boot count was raised by restarting it repeatedly without contact with any peer. The copy was
+     * taken at boot count {@code life}. It first meets its peers at boot count {@code firstContact}, and it then
+     * presents the given restart token.
      */
     private record Inflated(long life, long firstContact, long token) {}
 
@@ -74,8 +76,8 @@ final class ImpostorFaults {
     }
 
     /**
-     * Allows an impostor only if enough other nodes remain, and only after bootstrap, which needs more nodes than
-     * normal operation.
+     * Returns whether an impostor of this node may start. Enough other nodes must remain. Bootstrap must also be
+     * complete, because bootstrap needs more nodes than normal operation does.
      */
     private boolean mayStrike(SimulatedNode node) {
         long others = simulation.nodes().stream()
@@ -91,8 +93,8 @@ final class ImpostorFaults {
     }
 
     /**
-     * A node that is not an initial member has no fixed identity until the log names its storage. Until then another
-     * process may take its place.
+     * Returns whether the node has a fixed identity. A node that is not an initial member has no fixed identity until
+     * the log records its storage id. Until then, another process may take that node's place.
      */
     private boolean isNamed(SimulatedNode node, Register register) {
         return swarm.isFounder(node.id()) || register.members().storage(node.id()) != 0;
@@ -106,7 +108,7 @@ final class ImpostorFaults {
 
     /**
      * Passes an old copy of the node's disk to {@code use}. Skips nodes whose state machine has its own store, because
-     * there is no old copy of the store and the disk copy is useless without it.
+     * the simulation has no old copy of the store, and a copy of the disk is useless without a matching store.
      */
     private void withOldCopy(SimulatedNode node, SplittableRandom random, Consumer<SimulatedDisk> use) {
         if (mayStrike(node) && !node.hasStore()) {
@@ -115,7 +117,7 @@ final class ImpostorFaults {
         }
     }
 
-    /** Restarts a node repeatedly until its copy is old enough. */
+    /** Restarts a node repeatedly until the saved copy of its disk is old enough for the peers to detect. */
     private void age(SimulatedNode node, SplittableRandom random, int attempts, Consumer<SimulatedDisk> use) {
         Copy copy = copies.get(node.id());
         if (copy == null || simulation.isCalm() || node.countsAsFaulty() || attempts == 0) {
@@ -199,7 +201,7 @@ final class ImpostorFaults {
                         + node.bootCount() + ", although it has recorded "
                         + by.facts().peerStorageRecord(node.id()));
         if (impostor == Impostor.WIPED) {
-            return false; // a peer that never met the node may admit it, but it never votes
+            return false; // a peer that never met the node may admit the impostor, but the impostor never votes
         }
         node.leave();
         if (impostor.isTwin()) {
@@ -221,13 +223,17 @@ final class ImpostorFaults {
                     && known.bootCount() < copy.firstContact
                     && known.restartToken() != copy.token;
         }
-        // A peer that never met the node may pin the wiped disk and later meet it again.
+        // A peer that never met the node may record the storage id of the wiped disk, and may later meet the wiped node
+        // again.
         return impostor.isEmpty() ? known.storageId() != node.storageId() : node.bootCount() < known.bootCount();
     }
 
     // ---- healing ----
 
-    /** Starts the impostors that were not refused yet, if any of the given nodes must refuse them. */
+    /**
+     * Starts each impostor that has not been refused yet. The impostor keeps running only if at least one of the given
+     * nodes is required to refuse it.
+     */
     void restartImpostors(List<SimulatedNode> back) {
         for (SimulatedNode node : all()) {
             if (node.impostor() != null) {

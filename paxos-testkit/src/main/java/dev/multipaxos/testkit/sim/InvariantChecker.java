@@ -51,10 +51,13 @@ final class InvariantChecker {
         }
     }
 
-    /** The last ballot that a node used, with its incarnation and the first slot of its prepare. */
+    /**
+     * The last ballot that a node used. Also holds the incarnation of the node (its run between two restarts) that used
+     * the ballot, and the first slot that the ballot's {@code Prepare} covered.
+     */
     private record Used(Ballot ballot, int life, long fromSlot) {}
 
-    /** The highest chosen prefix that a node has announced as leader. */
+    /** A leader's watermark: the highest slot up to which the leader has announced that all slots are chosen. */
     private record Watermark(Ballot ballot, long upTo) {}
 
     /** A round of heartbeats with which a leader confirms reads. */
@@ -71,7 +74,10 @@ final class InvariantChecker {
         }
     }
 
-    /** The number of read rounds kept per leader, which exceeds the number that are ever in flight together. */
+    /**
+     * The number of read rounds that are kept for each leader. A leader never has this many rounds in flight at the
+     * same time.
+     */
     private static final int ROUNDS_KEPT = 32;
 
     /** The known proposals and the executed value of one slot. */
@@ -83,7 +89,7 @@ final class InvariantChecker {
 
         long hash; // the hash of all results up to this slot
 
-        /** {@return the nodes that have a durable vote at a ballot strictly between these two} */
+        /** {@return the nodes that have a durable vote at a ballot strictly between the two given ballots} */
         long votesBetween(Ballot low, Ballot high) {
             long voters = 0;
             for (Proposal proposal : proposals) {
@@ -104,7 +110,8 @@ final class InvariantChecker {
     }
 
     private final int alpha;
-    private final TreeMap<Long, Register> registers = new TreeMap<>(); // by the slot that changed it
+    // the memberships, keyed by the slot in which each was set
+    private final TreeMap<Long, Register> registers = new TreeMap<>();
     private final Map<Integer, DurableFacts> disks = new HashMap<>(); // by node
     private final Map<Integer, Long> executedBy = new HashMap<>(); // by node, across its incarnations
     private final Map<Integer, Used> used = new HashMap<>(); // by node
@@ -147,18 +154,22 @@ final class InvariantChecker {
         return registers.lastEntry().getValue();
     }
 
-    /** {@return the configuration for a slot that is at most α after an executed one} */
+    /**
+     * {@return the configuration that decides the given slot; the slot must be at most {@code alpha} slots after an
+     * executed slot}
+     */
     private Configuration deciding(long slot) {
         return registers.lowerEntry(slot).getValue().at(slot, alpha);
     }
 
     /**
-     * {@return how many of these nodes (one bit per id) are in the configuration} With zones, it is the number of zones
-     * in which they form a majority.
+     * {@return how many of these nodes (one bit per id) are in the configuration} If the configuration has zones, the
+     * result is instead the number of zones in which these nodes form a majority.
      */
     private static int count(long nodes, Configuration members) {
         if (members.hasZones()) {
-            Map<String, Integer> most = new HashMap<>(); // by zone: present minus absent members
+            // by zone: the number of members among the given nodes, minus the number of other members
+            Map<String, Integer> most = new HashMap<>();
             for (Voter member : members.voters()) {
                 most.merge(member.zone(), (nodes >>> member.node() & 1) == 0 ? -1 : 1, Integer::sum);
             }
@@ -199,7 +210,7 @@ final class InvariantChecker {
         load.read(id, slot);
     }
 
-    /** Checks that a command is executed at the same log position on all nodes, and at no other. */
+    /** Checks that a command is executed at exactly one log position, which is the same on all nodes. */
     void executed(int node, long id, long slot, int index) {
         long place = slot << PLACE_BITS | index;
         Long first = places.putIfAbsent(id, place);
@@ -271,8 +282,9 @@ final class InvariantChecker {
     }
 
     /**
-     * Checks the phase-1 rule: some phase-1 quorum has promised this ballot, and either none of its members voted in
-     * this slot at a lower ballot, or the highest such vote was for this value.
+     * Checks the phase-1 rule for a new proposal. Some phase-1 quorum must have promised the proposal's ballot. If any
+     * members of that quorum voted in this slot at a lower ballot, the vote with the highest such ballot must have been
+     * for the proposed value.
      */
     private void checkAllowed(long number, Slot slot, Proposal fresh) {
         long promised = 0;
@@ -370,8 +382,8 @@ final class InvariantChecker {
     }
 
     /**
-     * Checks a read round that a leader treats as confirmed: a phase-2 quorum, including the leader, must have
-     * acknowledged it after the leader noted the read index.
+     * Checks a read round that a leader treats as confirmed. A phase-2 quorum that includes the leader must have
+     * acknowledged the round, and must have done so after the leader noted the read index.
      */
     void confirmed(int node, Ballot ballot, long noted) {
         Configuration members = deciding(noted + 1);
@@ -392,8 +404,8 @@ final class InvariantChecker {
     }
 
     /**
-     * Checks that a node's ballots increase, that it never reuses one, even after a restart, and that it sends only one
-     * distinct prepare per ballot.
+     * Checks how a node uses ballots. The node's ballots must increase, and the node must never reuse a ballot, even
+     * after a restart. All {@code Prepare} messages that the node sends for one ballot must be identical.
      */
     private void checkUse(DurableFacts facts, Ballot ballot, long fromSlot) {
         Used last = used.get(facts.node());
@@ -408,12 +420,16 @@ final class InvariantChecker {
                         + fromSlot + " in incarnation " + facts.lives() + ", after " + last);
         if (last == null
                 || !same
-                || (last.fromSlot == 0 && fromSlot != 0)) { // a sole leader prepares only when members are added
+                // a leader that is the only member sends a Prepare only when members are added
+                || (last.fromSlot == 0 && fromSlot != 0)) {
             used.put(facts.node(), new Used(ballot, facts.lives(), fromSlot));
         }
     }
 
-    /** Checks that a leader's watermark covers no slot in which it proposed a value other than the chosen one. */
+    /**
+     * Checks a leader's watermark, the slot up to which the leader announces that all slots are chosen. If the leader
+     * proposed a value in one of those slots at its current ballot, that value must be the chosen value.
+     */
     private void checkWatermark(int node, Ballot ballot, long upTo) {
         Watermark last = watermarks.get(node);
         long from = last != null && last.ballot.equals(ballot) ? last.upTo : 0;
@@ -446,8 +462,9 @@ final class InvariantChecker {
     }
 
     /**
-     * Checks that a promise reports every vote below the promised ballot with its ballot, or marks the slot as chosen,
-     * and that every reported vote exists.
+     * Checks that a promise reports the node's votes correctly. For each vote at a ballot below the promised ballot,
+     * the promise must either report the vote with the correct ballot or mark the slot as chosen. Every reported vote
+     * must also exist on the node's disk.
      */
     private static void checkReportsEveryVote(DurableFacts facts, Message.Promise promise) {
         int next = 0;
@@ -475,7 +492,10 @@ final class InvariantChecker {
         }
     }
 
-    /** {@return whether the promise reports the slot as lost, with a ballot bound that covers the vote} */
+    /**
+     * {@return whether the promise reports that the slot's data was lost, and gives an upper bound for the lost ballots
+     * that is at least the ballot of the vote}
+     */
     private static boolean isUnknown(Message.Promise promise, long slot, Ballot vote) {
         return promise.unknown().stream()
                 .anyMatch(lost -> lost.first() <= slot
@@ -485,7 +505,10 @@ final class InvariantChecker {
 
     // ---- snapshots ----
 
-    /** Checks a complete snapshot, taken locally or received from a peer, that is about to become durable. */
+    /**
+     * Checks a complete snapshot that is about to become durable. The snapshot was either taken locally or received
+     * from a peer.
+     */
     void snapshot(int node, SnapshotStore.Id id, Bytes content) {
         String subject = "node " + node + " persists";
         try (InputStream in = new ByteArrayInputStream(content.toArray())) {
@@ -534,8 +557,9 @@ final class InvariantChecker {
     // ---- execution ----
 
     /**
-     * Checks a node that considers a slot chosen, given its own ballot (or zero). If it proposed in that slot at that
-     * ballot and no node knew of the choice before, it must have counted a quorum of votes at exactly that ballot.
+     * Checks a node that considers a slot chosen. {@code ballot} is the node's own ballot, or zero if the node has
+     * none. The check applies if the node proposed a value in that slot at that ballot, and no node knew earlier that
+     * the slot was chosen. The node must then have counted a quorum of votes at exactly that ballot.
      */
     void counted(int node, long number, Ballot ballot) {
         Proposal own = number > executed ? slot(number).at(ballot) : null;
@@ -567,7 +591,10 @@ final class InvariantChecker {
         }
     }
 
-    /** Checks that a node votes only for the chosen value in a slot that it has executed or is about to execute. */
+    /**
+     * Checks a vote in a slot that the voting node has executed or is about to execute. Such a vote must be for the
+     * chosen value.
+     */
     void votesForChoice(int node, Record.Accepted vote) {
         Value chosen = slot(vote.slot()).executed;
         check(

@@ -21,10 +21,16 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Starts a real node outside the simulated cluster. It reaches no peer, takes no turn, and is not observed. */
+/**
+ * Starts a real node outside the simulated cluster. The node cannot reach any peer, its event loop never runs, and the
+ * simulation does not observe it.
+ */
 final class IsolatedNode {
 
-    /** The application version of such a node, so that it can read the directory of any simulated node. */
+    /**
+     * The application version of an isolated node. The version is high enough for the node to read the data directory
+     * of any simulated node.
+     */
     private static final int VERSION = 1_000_000;
 
     private final Swarm swarm;
@@ -37,7 +43,7 @@ final class IsolatedNode {
         this.random = random;
     }
 
-    /** {@return a storage on the disk, whose background work runs immediately} */
+    /** {@return a {@code FileStorage} that uses the given disk and runs its background work immediately} */
     FileStorage storage(SimulatedDisk disk) {
         return FileStorage.on(disk, Runnable::run, random::nextLong).withSegmentBytes(swarm.segmentBytes());
     }

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * Matches the records found at a start against the appended records. They must form a contiguous sequence. Only
- * obsolete records may be missing at the front, and only records that the storage reports as lost may be missing in
- * between.
+ * Compares the records that a node finds in its journal at a start with the records that were appended earlier. The
+ * records that the node finds must form a contiguous part of the appended sequence. A record may be missing from the
+ * front only if it is obsolete. A record may be missing from the middle only if the storage reports it as lost.
  */
 final class JournalMatch {
 
@@ -18,7 +18,10 @@ final class JournalMatch {
     /** A record as it was passed to the storage. */
     record Appended(int kind, long slotFrom, long slotTo, Bytes bytes) implements Found {}
 
-    /** A gap of lost records. They covered at most these slots and promised no ballot higher than {@code promised}. */
+    /**
+     * A gap of lost records. Any slots that the lost records covered lie between {@code slotFrom} and {@code slotTo}.
+     * The records promised no ballot higher than {@code promised}.
+     */
     record Gap(long slotFrom, long slotTo, Ballot promised) implements Found {
         boolean covers(Appended record) {
             return record.slotTo == 0 || (slotFrom <= record.slotFrom && record.slotTo <= slotTo);
@@ -108,7 +111,7 @@ final class JournalMatch {
                 + ", but the appended record is " + (at < appended.size() ? appended.get(at) : "missing");
     }
 
-    /** {@return the index of the first record that is still there; those before were obsolete} */
+    /** {@return the index of the first record that is still in the journal; all earlier records were obsolete} */
     int first() {
         return first;
     }

@@ -4,12 +4,12 @@ import static dev.multipaxos.testkit.sim.Checks.check;
 
 import dev.multipaxos.core.Ballot;
 
-/** Tracks the ballots that a node leads with, and checks the invariants of leaders. */
+/** Tracks the ballots that a node uses as leader, and checks the invariants of leaders. */
 final class LeaderInvariants {
 
     private Ballot ballot = Ballot.ZERO;
 
-    /** {@return the last ballot that the node was seen to lead with} */
+    /** {@return the last ballot at which the node was seen as leader} */
     Ballot ballot() {
         return ballot;
     }
@@ -28,9 +28,9 @@ final class LeaderInvariants {
     }
 
     /**
-     * Checks that no node leads with a higher ballot while another holds a lease. The exception is a leader elected by
-     * a configuration that the lease holder knows to be superseded. Until the new configuration also elects it, that
-     * leader can only choose values that are already chosen.
+     * Checks that while one node holds a lease, no other node leads with a higher ballot. There is one exception: the
+     * other leader may have been elected by an old configuration, which the lease holder knows has been replaced. Until
+     * the new configuration also elects that leader, the leader can only choose values that are already chosen.
      */
     static void mustNotLeadBesides(SimulatedNode node, SimulatedNode holder) {
         check(

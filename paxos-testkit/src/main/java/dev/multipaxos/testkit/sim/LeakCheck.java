@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects leaks in an idle node: calls that never complete, bytes that are never released, and entries for departed
- * peers or clients. It walks the node's object graph by reflection. Every counter and collection must be zero or empty
- * in at least one scan. {@link LeakCheckExclusions} lists the exceptions, so a new field must be either released or
- * explained there.
+ * peers or clients. Each scan walks the node's object graph by reflection. Every counter must be zero in at least one
+ * scan, and every collection must be empty in at least one scan. {@link LeakCheckExclusions} lists the exempt fields. A
+ * new field must therefore either become zero or empty in an idle node, or be listed and explained in that class.
  */
 final class LeakCheck {
 
@@ -41,7 +41,10 @@ final class LeakCheck {
 
     private @Nullable Map<String, Long> least;
 
-    /** {@return whether the library's fields are open to reflection, which they are not on the module path} */
+    /**
+     * {@return whether the library's fields are open to reflection; they are not open when the library is on the module
+     * path}
+     */
     static boolean canScan() {
         Class<?> node = SteppedNode.class;
         return node.getModule().isOpen(node.getPackageName(), LeakCheck.class.getModule());

@@ -6,8 +6,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The fields of the library that may be non-zero or non-empty in an idle node, and that {@link LeakCheck} therefore
- * ignores. Times and log positions never return to zero, so fields with such a name suffix need not be listed.
+ * Lists the library's fields that may be non-zero or non-empty in an idle node. {@link LeakCheck} ignores these fields.
+ * Times and log positions never return to zero. A field whose name has a suffix from {@code ENDINGS}, such as {@code
+ * Nanos} or {@code Slot}, is therefore ignored without being listed.
  */
 final class LeakCheckExclusions {
 

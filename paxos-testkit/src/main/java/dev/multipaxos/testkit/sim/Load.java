@@ -23,13 +23,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code u64 id | u32 length of the padding | padding | output of the workload's codec}</pre>
  *
- * <p>The id identifies the command wherever it appears, and the padding gives it the size that the seed chose. The
- * clients' history is recorded and checked at the end.
+ * <p>The id identifies the command wherever the command appears. The padding enlarges the command by a random amount
+ * that the seed determines. This class also records the clients' history, and checks that history at the end of the
+ * run.
  */
 final class Load<C, R extends @Nullable Object> {
 
     private static final int HEAD_BYTES = 12;
-    // The step limit per partition, such as a register. A search that exceeds it is inconclusive.
+    // The step limit of the linearizability search for each partition (for example, each register). A search that
+    // exceeds the limit is inconclusive.
     private static final long SEARCH_STEPS_MAX = 100_000;
 
     private final GuardedWorkload<C, R> workload;
@@ -127,8 +129,8 @@ final class Load<C, R extends @Nullable Object> {
     // ---- the state machine
 
     /**
-     * {@return a state machine for these commands, for a node's next incarnation} {@code mayHaveStore} specifies
-     * whether it may have its own store.
+     * {@return the state machine that a node uses after its next start} The state machine accepts commands in the
+     * layout of this class. {@code mayHaveStore} specifies whether the state machine may have its own store.
      */
     CheckedMachine<C, R> machine(int node, SplittableRandom checks, boolean mayHaveStore) {
         int life = lives.merge(node, 1, Integer::sum);
@@ -141,12 +143,12 @@ final class Load<C, R extends @Nullable Object> {
         workload.places().end();
     }
 
-    /** Rethrows a failed check, if any, that other code has swallowed. */
+    /** If a check has failed, throws its error again, because other code may have swallowed that error. */
     void rethrow() {
         workload.rethrow();
     }
 
-    /** {@return the failed check if there is one, otherwise {@code thrown}} */
+    /** {@return the error of the failed check if a check has failed, otherwise {@code thrown}} */
     Throwable reason(Throwable thrown) {
         return workload.reason(thrown);
     }

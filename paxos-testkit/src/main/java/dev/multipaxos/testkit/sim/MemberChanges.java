@@ -16,10 +16,16 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Starts new nodes and makes random running nodes request random, overlapping membership changes. */
+/**
+ * Starts new nodes and requests random membership changes. Each change is requested at a randomly chosen running node,
+ * and changes may overlap.
+ */
 final class MemberChanges {
 
-    /** The time after which a leader has dropped a change that is no longer requested, even with a slow clock. */
+    /**
+     * A leader drops a change that is no longer being requested. This is the time within which the leader does so, even
+     * if its clock is slow.
+     */
     static final long FORGOTTEN_MICROS = 3_500_000;
 
     /** The maximum number of new nodes that wait to be added as members. */
@@ -29,7 +35,7 @@ final class MemberChanges {
     private final Swarm swarm;
     private final InvariantChecker invariantChecker;
     private final List<MembershipChange> open = new ArrayList<>();
-    private Bytes founded = Bytes.EMPTY; // the bootstrap configuration; no node joins before it is known
+    private Bytes founded = Bytes.EMPTY; // the bootstrap configuration; no node joins until this field is set
     private long lastId;
     private long cancelledMicros;
 
@@ -40,8 +46,8 @@ final class MemberChanges {
     }
 
     /**
-     * {@return the node's join settings} They are null if the membership is fixed, and at the first start of an initial
-     * member.
+     * {@return the node's join settings} The result is null if the membership is fixed. It is also null when an initial
+     * member starts for the first time.
      */
     @Nullable
     JoinConfig joinConfig(int id, DurableStorage storage) throws StorageException {
@@ -132,7 +138,10 @@ final class MemberChanges {
                         .noneMatch(node -> invariantChecker.members().isRemoved(node.id()) && !isForgotten(node));
     }
 
-    /** {@return whether a removed node connects to no current member, so that an operator has to stop it} */
+    /**
+     * {@return whether the node was removed but does not try to connect to any current member; an operator has to stop
+     * such a node}
+     */
     boolean isForgotten(SimulatedNode node) {
         Register register = invariantChecker.members();
         return node.isUp()

@@ -7,8 +7,8 @@ import dev.multipaxos.core.Value;
 import java.util.StringJoiner;
 
 /**
- * Formats messages: briefly for diagram arrows, and in full for tables. Values are named by their hash, so equal names
- * indicate equal values.
+ * Formats messages in a brief form for diagram arrows, and in a full form for tables. A value is shown as a label
+ * derived from its hash, so equal labels indicate equal values.
  */
 final class MessageText {
 

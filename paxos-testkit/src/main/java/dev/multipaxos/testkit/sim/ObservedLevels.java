@@ -12,15 +12,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks feature levels: the versions that the nodes run, the levels that the log records as supported by all members,
- * and how each node applies them.
+ * Checks feature levels, which specify the features and the application version that a node supports. This class tracks
+ * the levels of each node, and the levels that the log records as supported by all members. It also checks how each
+ * node applies the recorded levels.
  */
 final class ObservedLevels {
 
     private final int nodes;
     private final Observer observer;
     private final Map<Integer, FeatureLevels> own =
-            // The levels that each node supports, or supported in its last incarnation. They never decrease.
+            // The levels that each node supports, or supported when it last ran. A node's levels never decrease.
             new HashMap<>();
     private final List<FeatureLevels> levelsAfter = new ArrayList<>(); // the levels after each slot, from slot 0
 
@@ -66,7 +67,7 @@ final class ObservedLevels {
         }
     }
 
-    /** Checks the cluster version that a state machine is given when it runs a command. */
+    /** Checks the cluster version that is passed to a state machine together with a command. */
     void runs(int node, long slot, int version) {
         int due = levelsAfter.get((int) slot).version();
         check(
@@ -80,7 +81,8 @@ final class ObservedLevels {
     }
 
     /**
-     * {@return whether timers and session-end events are enabled in a slot, which an earlier slot must have recorded}
+     * {@return whether timers and session-end events are enabled in the given slot; they are enabled only if an earlier
+     * slot recorded the required feature level}
      */
     boolean hadEvents(long slot) {
         return levelsAfter.get((int) slot - 1).covers(FeatureLevels.EVENTS);

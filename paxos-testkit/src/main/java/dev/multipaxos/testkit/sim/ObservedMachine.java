@@ -22,8 +22,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one incarnation of a node. It reports each execution to the {@link InvariantChecker} and hashes
- * all results of the state machine and the session table.
+ * Wraps the state machine for one incarnation of a node, which lasts from a start to the next stop or crash. The
+ * wrapper reports each execution to the {@link InvariantChecker}. It also keeps a hash of all results, whether they
+ * came from the state machine or from the session table.
  */
 final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
 
@@ -34,17 +35,20 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     private final Consumer<Throwable> found;
     private final int paddingBytes; // the padding added to each snapshot
     private long slot;
-    private int index; // the index in this slot of the next command that the machine runs
-    private int ended; // completed commands of any kind in this slot
+    private int index; // the index, within this slot, of the next command that the machine runs
+    private int ended; // the number of commands of any kind that have completed in this slot
     private long hash;
     private boolean restored; // whether a snapshot was restored in this incarnation
     private boolean applied; // whether the last command ran, instead of being deduplicated
     private boolean openedSession;
     private final boolean usesEvents;
     private boolean fired; // whether a timer fired in this slot
-    private int sessionsEnded; // session ends reported to the machine in this slot
+    private int sessionsEnded; // the number of ended sessions that were reported to the machine in this slot
 
-    /** Wraps a machine. {@code found} receives query exceptions, which the node would only pass to the caller. */
+    /**
+     * Wraps a machine. {@code found} receives any exception that a query throws. Without this callback, the node would
+     * merely pass the exception to the query's caller.
+     */
     ObservedMachine(
             int node,
             CheckedMachine<?, ?> machine,
@@ -91,7 +95,10 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         return machine.nextTimer();
     }
 
-    /** Fires the timer. The hash verifies that it fires in the same slots on all nodes. */
+    /**
+     * Fires the timer. The firing is included in the hash, so comparing hashes verifies that the timer fires in the
+     * same slots on all nodes.
+     */
     @Override
     public void onTimer(Context at) {
         Instant due = machine.nextTimer();
@@ -145,7 +152,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         machine.end(slot);
     }
 
-    /** Compares the state with that of the other nodes. */
+    /** Compares this node's state with the state of the other nodes. */
     void compareState() {
         machine.compareState();
     }
@@ -186,7 +193,10 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         return slot;
     }
 
-    /** {@return whether a command of this incarnation has shown that the applied log opens a session} */
+    /**
+     * {@return whether the applied log is known to have opened a session, judging only by the commands that this
+     * incarnation has executed}
+     */
     boolean hasOpenedSession() {
         return openedSession;
     }
@@ -224,7 +234,8 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         State state = State.read(in);
         machine.install(store, state.slot, entries, in);
         invariantChecker.restored(
-                node, state.slot, state.hash); // Report it only now, because the install may be interrupted.
+                // Report the restored state only now, because the install may be interrupted.
+                node, state.slot, state.hash);
         resetTo(state);
     }
 
@@ -235,7 +246,8 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     }
 
     /**
-     * The header of a snapshot. It is followed by padding that enlarges the snapshot, and by the workload's state.
+     * The header of a snapshot. The header is followed by padding, which enlarges the snapshot, and then by the
+     * workload's state.
      *
      * @param slot the last executed slot
      * @param hash the hash of all results up to that slot

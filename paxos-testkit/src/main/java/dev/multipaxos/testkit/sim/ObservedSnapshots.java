@@ -10,8 +10,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes every snapshot to the {@link InvariantChecker} before it becomes durable, and checks that reads return the
- * bytes that were written.
+ * Passes every snapshot to the {@link InvariantChecker} before the snapshot becomes durable. Also checks that reading a
+ * snapshot returns the bytes that were written.
  */
 final class ObservedSnapshots implements SnapshotStore {
 
@@ -70,7 +70,7 @@ final class ObservedSnapshots implements SnapshotStore {
                 checksum.update(bytes.toByteBuffer());
                 Id expected = new Id(group, slot, bytes.length(), (int) checksum.getValue());
                 invariantChecker.snapshot(facts.node(), expected, bytes);
-                // Record it first, because a failed commit may still take effect.
+                // Record the snapshot first, because a failed commit may still take effect.
                 facts.snapshots().commits(expected, bytes);
                 Id id = writer.commit();
                 durable.accept(id);
@@ -95,7 +95,7 @@ final class ObservedSnapshots implements SnapshotStore {
 
     @Override
     public void settle(Id id) throws StorageException {
-        facts.snapshots().settles(id); // Check it first, because a failed call may still take effect.
+        facts.snapshots().settles(id); // Check the snapshot first, because a failed call may still take effect.
         store.settle(id);
         facts.snapshots().isDurable(id);
     }

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Reports to the {@link InvariantChecker} which records the real storage syncs, trims and replays. */
+/**
+ * Wraps the real storage. When the storage syncs, trims or replays records, this wrapper reports those records to the
+ * {@link InvariantChecker}.
+ */
 final class ObservedStorage extends PassingStorage {
     private static final int INSTALLED = RecordCodec.kind(new Record.Installed(1));
 
@@ -29,10 +32,10 @@ final class ObservedStorage extends PassingStorage {
      * Wraps a storage.
      *
      * @param storage the real storage
-     * @param facts the expected contents of its disk
+     * @param facts the expected contents of the storage's disk
      * @param invariantChecker receives the durable records
      * @param onCorruption receives the location of each corruption that the scrubber finds
-     * @param isAtFault whether the disk was corrupted, or a read failed in this incarnation
+     * @param isAtFault whether the disk was corrupted, or a read has failed since the node last started
      * @param takesTwoThreads whether the event loop may also write the journal
      */
     ObservedStorage(
@@ -96,7 +99,7 @@ final class ObservedStorage extends PassingStorage {
             facts.checkInstalled(installed.slot());
         }
         facts.append(new JournalMatch.Appended(
-                // Record it first, because a failed append may still take effect.
+                // Record the append first, because a failed append may still take effect.
                 kind, slotFrom, slotTo, Bytes.wrap(bytes)));
         super.append(group, kind, slotFrom, slotTo, promisedRound, promisedNode, head, body);
     }
@@ -115,7 +118,7 @@ final class ObservedStorage extends PassingStorage {
 
     @Override
     public void trim(int group, long upTo, long restatedFrom, long keepBytes) throws StorageException {
-        facts.trims(upTo, restatedFrom); // Record it first, because a failed trim may still take effect.
+        facts.trims(upTo, restatedFrom); // Record the trim first, because a failed trim may still take effect.
         super.trim(group, upTo, restatedFrom, keepBytes);
         facts.trimmed(upTo);
         reportSynced(); // a trim syncs all earlier records first

@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class Observer {
 
-    /** A node's state at the end of its last turn. */
+    /** A node's state at the end of its last turn. A turn is one iteration of the node's event loop. */
     private static final class Seen {
         Ballot ballot = Ballot.ZERO;
         boolean leads;
         int inFlight;
         long clearedUpTo;
         long readRound; // the last read round that the node started
-        // A slot whose contents the node lost; 0 if there is none, and negative before its first turn.
+        // A slot whose contents the node lost; 0 if there is no such slot, and negative before the node's first turn.
         long unknown = -1;
         boolean rebuilds;
-        boolean installed; // whether it installed a peer's snapshot in this incarnation
+        boolean installed; // whether the node has installed a peer's snapshot since it last started
 
         @Nullable
         Message taken; // the message handled in this turn
@@ -40,7 +40,8 @@ final class Observer {
 
     private final Coverage coverage = new Coverage();
     private final Seen[] seen;
-    private final List<@Nullable Proposed> proposed = new ArrayList<>(); // by slot, at the highest ballot
+    // by slot: the proposal with the highest ballot
+    private final List<@Nullable Proposed> proposed = new ArrayList<>();
     private long up; // one bit per node
     private long leading;
     private long campaigning;
@@ -354,7 +355,10 @@ final class Observer {
 
     // ---- starts and stops ----
 
-    /** Records a start, with the numbers of journal records that were lost and that survived without an fsync. */
+    /**
+     * Records that a node started. {@code recordsLost} is the number of journal records that were lost. {@code
+     * recordsKept} is the number of records that survived although they had not been synced.
+     */
     void started(int node, int recordsLost, int recordsKept) {
         up |= 1L << node;
         if (recordsLost > 0) {

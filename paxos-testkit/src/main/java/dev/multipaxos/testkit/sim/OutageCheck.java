@@ -5,11 +5,15 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Value;
 
 /**
- * Checks that a new leader does not count the time before its election against sessions: if log time jumps over an
- * outage, the leader must have renewed the sessions first. Each instance watches one incarnation of one node.
+ * Checks that the time before a new leader's election does not count toward the expiry of sessions. After an outage,
+ * log time jumps forward. The leader must renew the sessions before that jump. Each instance watches one node, from a
+ * start to the next stop or crash.
  */
 final class OutageCheck {
-    /** A failover of five seconds needs no renewal, and the wall clock may then jump by another five. */
+    /**
+     * The largest jump of log time that is allowed without a renewal of the sessions. A failover that takes five
+     * seconds needs no renewal, and the wall clock may then jump by another five seconds.
+     */
     private static final long JUMP_MILLIS_MAX = 10_500;
 
     private final int node;

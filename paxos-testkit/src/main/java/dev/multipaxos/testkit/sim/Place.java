@@ -5,8 +5,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The location of one simulated state machine, for {@link dev.multipaxos.DurableStateMachine}s, whose state survives a
- * restart of their node.
+ * The location in which one simulated state machine stores its files. It is intended for a {@link
+ * dev.multipaxos.DurableStateMachine}, whose state survives a restart of the node.
  */
 public final class Place {
 
@@ -26,15 +26,18 @@ public final class Place {
         return node;
     }
 
-    /** {@return the number of the node's incarnation that is starting, counted from 1} */
+    /**
+     * {@return the number of the incarnation that is starting: 1 at the node's first start, and one more at each
+     * restart}
+     */
     public int life() {
         return life;
     }
 
     /**
-     * {@return the directory for the state machine's files} It contains the files of the node's previous incarnation,
-     * in the state that a killed process or a power loss would leave. The directory has a different name in each
-     * incarnation, is initially empty, and is deleted when the simulation ends.
+     * {@return the directory for the state machine's files} At the node's first start, the directory is empty. After a
+     * restart, it contains the files from before the restart, in the state that a killed process or a power loss would
+     * leave. The directory has a different name after each restart, and is deleted when the simulation ends.
      */
     public Path directory() {
         Path found = directory == null ? content.get() : directory;

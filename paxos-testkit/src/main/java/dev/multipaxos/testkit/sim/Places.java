@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The external resources of one simulation's state machines: directories, which are created on demand, and open
- * databases.
+ * Tracks the external resources that the state machines of one simulation use. These resources are directories and open
+ * databases. Directories are created on demand.
  */
 final class Places {
     private static final Logger LOG = LoggerFactory.getLogger(Places.class);
@@ -52,8 +52,9 @@ final class Places {
     }
 
     /**
-     * {@return a new copy of a directory} A database names its log after the data file, plus a suffix. The log is
-     * copied first, so data that a database thread moves during the copy ends up in both files.
+     * {@return a new copy of a directory} Files are copied in reverse name order, so a database's log (the data file's
+     * name plus a suffix) is copied before its data file. If a database thread moves data from the log to the data file
+     * between those two copies, the data ends up in both copied files.
      */
     Path copy(Path from) {
         Path copy = empty();
@@ -97,7 +98,10 @@ final class Places {
         }
     }
 
-    /** Releases all resources at the end of the simulation. Failures here do not affect its result. */
+    /**
+     * Releases all resources at the end of the simulation. A failure to release a resource does not affect the result
+     * of the simulation.
+     */
     void end() {
         for (AutoCloseable each : open) {
             try {

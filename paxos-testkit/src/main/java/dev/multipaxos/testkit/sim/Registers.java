@@ -31,7 +31,7 @@ final class Registers implements Workload<Registers.Operation, Long> {
         SWAP,
         /** Adds a value and returns the sum. */
         ADD,
-        /** Writes a value if the current one is as expected, and returns the previous one. */
+        /** Writes a value if the current value equals the expected value. Returns the previous value. */
         COMPARE_AND_SWAP
     }
 

@@ -19,8 +19,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * A minimal client that is not a member. It has one session and a few pending calls, and switches servers on a timeout.
- * A retry reuses the session and sequence number, so the command is executed only once.
+ * A minimal client that is not a member. It has one session and a few pending calls, and it switches to another server
+ * after a timeout. A retry reuses the session and sequence number, so the command is executed only once.
  */
 final class RemoteClient {
 
@@ -58,7 +58,7 @@ final class RemoteClient {
     private long nextSequence = 1;
     private final TreeMap<Long, Open> open = new TreeMap<>(); // by sequence
     private final Map<Long, List<Open>> submitted = new HashMap<>(); // by frame
-    private final Map<Long, Long> queries = new HashMap<>(); // calls by frame
+    private final Map<Long, Long> queries = new HashMap<>(); // the call id of each pending query, by frame id
 
     RemoteClient(
             Simulation simulation, Swarm swarm, SplittableRandom random, InvariantChecker invariantChecker, int name) {
@@ -91,7 +91,8 @@ final class RemoteClient {
         } else if (simulation.now() - lastResponseAt > timeoutMicros()) {
             connect(simulation.node(1 + random.nextInt(swarm.nodes())));
         } else if (session == 0) {
-            // After healing, wait between requests: if there are too many sessions, each new session evicts another.
+            // Once the cluster is healed, wait between requests to open a session. If there are too many sessions, each
+            // new session evicts another session.
             if (!calm || simulation.now() - openedAt > timeoutMicros()) {
                 openSession();
             }
@@ -174,7 +175,7 @@ final class RemoteClient {
         send(List.of(), new Command(Command.Kind.OPEN, nonce, 0, 0, Bytes.EMPTY));
     }
 
-    /** Abandons the session, sometimes closing it first. The next call opens a new one. */
+    /** Abandons the session, sometimes closing it first. The next call opens a new session. */
     private void leave() {
         if (random.nextBoolean() && open.isEmpty()) {
             send(List.of(), new Command(Command.Kind.CLOSE, session, 0, 0, Bytes.EMPTY));
@@ -201,7 +202,7 @@ final class RemoteClient {
         }
     }
 
-    /** Sends commands and then queries, until the healed cluster has responded to one of each. */
+    /** Sends commands and then queries, until the healed cluster has responded to one command and one query. */
     private void callHealed() {
         if (commandServed) {
             Load.Call query = simulation.load().query(name);
@@ -215,7 +216,9 @@ final class RemoteClient {
         }
     }
 
-    /** {@return whether the healed cluster has responded to a command and, if the workload has any, to a query} */
+    /**
+     * {@return whether the healed cluster has responded to a command, and also to a query if the workload has queries}
+     */
     boolean isServed() {
         return commandServed && queryServed;
     }
@@ -233,7 +236,8 @@ final class RemoteClient {
                         < Math.min(OPEN_MAX, swarm.sessions().window())) {
             Load.Call call = simulation.load().command(name);
             invariantChecker.asked(call.id(), call.command());
-            // Occasionally skip ahead, which puts the command outside the window if any command is pending.
+            // Occasionally skip some sequence numbers. If another command is still pending, the new command then lies
+            // outside the session's window of allowed sequence numbers.
             nextSequence += random.nextInt(100) == 0 ? swarm.sessions().window() : 0;
             Open command = new Open(call);
             open.put(nextSequence, command);

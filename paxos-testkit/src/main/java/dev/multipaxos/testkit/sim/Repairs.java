@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Handles corrupted disks when a cluster is healed. Their nodes are restarted first, so corruption is detected before
- * any progress is required. A node that reports the corruption and stops has to be replaced. A node that continues must
- * recover the lost data from its peers and repair its disk.
+ * Handles corrupted disks when a cluster is healed, that is, when fault injection ends. The nodes with corrupted disks
+ * are restarted first, so corruption is detected before any progress is required. A node that reports the corruption
+ * and stops has to be replaced. A node that continues must recover the lost data from its peers and repair its disk.
  */
 final class Repairs {
     private final List<SimulatedNode> sound = new ArrayList<>();
@@ -19,8 +19,8 @@ final class Repairs {
      * Restarts the nodes with corrupted disks.
      *
      * @param simulation the simulation, which no longer injects faults
-     * @param pauseMicros the initial pause between checks of a node. It doubles after each check, because a restart
-     *     interrupts a snapshot transfer, which may need longer than any given pause
+     * @param pauseMicros the initial pause between checks of a node. Each check restarts the node, which interrupts any
+     *     snapshot transfer. A transfer may need longer than any fixed pause, so the pause doubles after each check.
      */
     Repairs(Simulation simulation, long pauseMicros) {
         this.pauseMicros = pauseMicros;
@@ -50,14 +50,14 @@ final class Repairs {
     }
 
     /**
-     * {@return the nodes with intact disks} Any subset of them that is large enough for every quorum holds all chosen
-     * values.
+     * {@return the nodes with intact disks} If a subset of these nodes is large enough to form every kind of quorum,
+     * that subset holds all chosen values.
      */
     List<SimulatedNode> sound() {
         return List.copyOf(sound);
     }
 
-    /** {@return the nodes that have stopped permanently or were replaced by a {@link Impostor}} */
+    /** {@return the nodes that have stopped permanently or were replaced by an {@link Impostor}} */
     List<SimulatedNode> lost() {
         return List.copyOf(lost);
     }

@@ -1,10 +1,10 @@
 package dev.multipaxos.testkit.sim;
 
 /**
- * The outcome of a run without a violation.
+ * The outcome of a run that found no violation.
  *
  * @param seed the seed of the run
- * @param events the number of events, including those after healing
+ * @param events the number of events, including the events after the faults were healed
  * @param traceHash a hash of all events in order; equal seeds give equal hashes
  * @param choices the number of slots that at least one node executed
  * @param elections the number of times a node became leader

@@ -6,11 +6,17 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** A scenario that some seeds focus on. Each needs a combination of conditions that is rarely chosen by chance. */
+/**
+ * A scenario that some seeds focus on. Each scenario needs a combination of conditions that independent random choices
+ * would rarely produce.
+ */
 enum ScenarioProfile {
     /** No particular scenario. */
     NONE(List.of(), List.of()),
-    /** A returning node finds the log trimmed and needs a slow snapshot transfer from a node that is still running. */
+    /**
+     * A node returns and finds that the slots it missed have been trimmed from the log. It needs a slow snapshot
+     * transfer from a node that is still running.
+     */
     TRANSFERS(
             List.of(Fault.KILL, Fault.POWER_LOSS, Fault.PAUSE, Fault.PARTITION, Fault.LEADER_CUT_OFF),
             List.of(Fault.LOSS, Fault.CLOG, Fault.ONE_WAY_CUT, Fault.READ_ERROR)),
@@ -34,13 +40,16 @@ enum ScenarioProfile {
         this.second = second;
     }
 
-    /** Chooses a theme. Three in four seeds get one if the cluster can tolerate a missing node. */
+    /**
+     * Chooses a scenario. If the cluster can tolerate a missing node, three in four seeds get a scenario other than
+     * {@link #NONE}.
+     */
     static ScenarioProfile draw(SplittableRandom random, boolean mayMiss) {
         int drawn = random.nextInt(DRAWS);
         return mayMiss && drawn < 2 * (values().length - 1) ? values()[1 + drawn / 2] : NONE;
     }
 
-    /** {@return the theme's faults, restricted to those that the configuration allows} */
+    /** {@return the scenario's faults, restricted to the faults that the configuration allows} */
     Set<Fault> faults(SplittableRandom random, List<Fault> drawable) {
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         for (List<Fault> some : List.of(first, second)) {
@@ -57,15 +66,15 @@ enum ScenarioProfile {
         return this == TRANSFERS || this == DAMAGE;
     }
 
-    /** {@return n, where one in n seeds isolates leaders repeatedly} */
+    /** {@return a number n, meaning that one in n seeds repeatedly isolates the current leader} */
     int duelsEvery() {
         return this == TRANSFERS ? 2 : 4;
     }
 
     /**
-     * Chooses the retention policy. Usually a run takes several snapshots and keeps little of the log that they cover.
-     * Occasionally snapshots are taken only on an operator's request. Occasionally the whole log is kept, so corruption
-     * disappears only through an explicit repair.
+     * Chooses the retention policy. Usually a run takes several snapshots and keeps only a small part of the log that
+     * those snapshots cover. Occasionally snapshots are taken only on an operator's request. Occasionally the whole log
+     * is kept, so corruption disappears only through an explicit repair.
      */
     Retention retention(SplittableRandom random) {
         if (isScarce()) {
@@ -91,8 +100,8 @@ enum ScenarioProfile {
     }
 
     /**
-     * {@return the speed-up of the snapshot transfer clock relative to a node's clock} It is needed because elections
-     * take only milliseconds here.
+     * {@return the factor by which the clock for snapshot transfers runs faster than a node's clock} The faster clock
+     * is needed because elections take only milliseconds in the simulation.
      */
     int transferSpeedUp() {
         return this == TRANSFERS ? 500 : 50;

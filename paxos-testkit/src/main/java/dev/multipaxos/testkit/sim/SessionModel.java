@@ -25,10 +25,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A deliberately simple reference model of the session rules ({@code docs/internals/protocol.md} §10). It computes the
- * expected outcome of each command when the first node executes it, because the outcome depends on the sizes of earlier
- * results. Every node's outcome is compared with the model. Without the model, a bug that affects all nodes equally
- * would go unnoticed.
+ * A deliberately simple reference model of the session rules ({@code docs/internals/protocol.md} §10). The outcome of a
+ * command depends on the sizes of earlier results, which are known only after execution. The model therefore computes
+ * the expected outcome of each command at the moment when the first node executes that command. Every node's outcome is
+ * compared with the model. Without the model, a bug that affects all nodes equally would go unnoticed.
  */
 final class SessionModel {
 
@@ -45,7 +45,8 @@ final class SessionModel {
         final Status status;
         final boolean fresh;
 
-        final @Nullable Due first; // for a duplicate: the original, whose result it must receive
+        // for a duplicate command: the original command, whose result the duplicate must receive
+        final @Nullable Due first;
 
         @Nullable
         Bytes answer; // null until the first node's state machine has returned it
@@ -73,9 +74,10 @@ final class SessionModel {
 
     private static final class Session {
         long usedAtMillis;
-        long usedAsNumber; // the position of its last use among the uses of all sessions
+        long usedAsNumber; // the number of this session's last use; the uses of all sessions are numbered in order
         long floor = 1;
-        final TreeMap<Long, Due> executed = new TreeMap<>(); // from the floor on, by sequence
+        // by sequence number; commands below `floor` were acknowledged and are dropped
+        final TreeMap<Long, Due> executed = new TreeMap<>();
 
         @Nullable
         Entry entry; // a cached immutable copy; null if the session has changed since
@@ -214,8 +216,8 @@ final class SessionModel {
     }
 
     /**
-     * While the cached results exceed the byte limit, evicts the session with the most bytes. A tie goes to the lowest
-     * id.
+     * While the cached results exceed the byte limit, evicts the session whose cached results take the most bytes. If
+     * several sessions are tied, the session with the lowest id is evicted.
      */
     private void evict(Page page) {
         while (sessions.values().stream().mapToLong(Session::answerBytes).sum() > rules.answerBytesMax()) {
@@ -294,8 +296,8 @@ final class SessionModel {
     }
 
     /**
-     * Checks that a snapshot holds the expected sessions. {@code in} must be positioned at the sessions, and is
-     * positioned after them on return.
+     * Checks that a snapshot holds the expected sessions. {@code in} must be positioned at the start of the session
+     * data. When this method returns, the stream is positioned after that data.
      */
     void checkSnapshot(String subject, SnapshotPart.Header header, InputStream in) throws IOException {
         List<Entry> sessionsDue = sessionsAfter(header.slot());
@@ -329,15 +331,16 @@ final class SessionModel {
     }
 
     /**
-     * {@return whether, after an executed slot, any open session has never been renewed by a leader after an outage}
+     * {@return whether any session that is open after the given slot has never received the renewal that a leader
+     * grants after an outage; the slot must have been executed}
      */
     boolean hasSessionWithoutGrace(long slot) {
         return sessionsAfter(slot).stream().anyMatch(session -> !graced.contains(session.id()));
     }
 
     /**
-     * Checks a session end that a node reports to its state machine. {@code index} is its position among the session
-     * ends of the slot.
+     * Checks a node's notification to its state machine that a session has ended. {@code index} is the position of that
+     * session among the sessions that ended in the slot.
      */
     void checkSessionEnd(int node, long slot, int index, long session) {
         List<Long> due = page(slot).ended;
@@ -347,7 +350,10 @@ final class SessionModel {
                         + session + " has ended, at index " + index + "; expected " + due);
     }
 
-    /** Checks the number of session ends that a node has reported to its state machine in a completed slot. */
+    /**
+     * Checks how many ended sessions a node has reported to its state machine during a slot. The node must have
+     * finished executing the slot.
+     */
     void checkSessionEndCount(int node, long slot, boolean all, int count) {
         List<Long> due = all ? page(slot).ended : List.of();
         check(

@@ -8,9 +8,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Minimizes a failing run while the same check still fails. It repeatedly reduces events, fault types, nodes, injected
- * faults (strikes) and commands until no further reduction is possible. The approach is delta debugging (Zeller and
- * Hildebrandt, 2002).
+ * Makes a failing run as small as possible, accepting only smaller runs in which the same check fails. The shrinker
+ * repeatedly reduces the numbers of events, fault types, nodes, injected faults (strikes) and commands, until no
+ * further reduction is possible. The approach is delta debugging (Zeller and Hildebrandt, 2002).
  *
  * <p>The search is bounded by a number of runs and a number of events instead of by time, so it gives the same result
  * on every machine.
@@ -64,8 +64,8 @@ final class Shrinker {
     }
 
     /**
-     * {@return whether the same check fails in this run, at the same or an earlier event} If so, the run becomes the
-     * new best.
+     * {@return whether the same check fails in this run, at the same or an earlier event} If so, this run replaces the
+     * smallest failing run that was found so far.
      */
     private boolean fails(Reproduction smaller) {
         if (runs == RUNS_MAX || events >= EVENTS_MAX || smaller.equals(best.reproduction())) {
@@ -99,8 +99,8 @@ final class Shrinker {
     // ---- reductions ----
 
     /**
-     * Drops the events after the failure, which cannot have caused it. For a failure that appears only after healing,
-     * tries to heal sooner.
+     * Drops the events after the failure, because they cannot have caused the failure. If the failure appears only
+     * after the faults have been healed, this method tries to heal them sooner.
      */
     private void fewerEvents() {
         if (best.event() <= best.reproduction().events()) {
@@ -141,7 +141,10 @@ final class Shrinker {
         }
     }
 
-    /** Tries to skip all strikes, then halves, then quarters, down to single strikes. */
+    /**
+     * Tries to skip strikes in ever smaller groups: first all strikes, then each half, then each quarter, and finally
+     * each single strike.
+     */
     private void fewerStrikes() {
         for (int size = best.scene().strikes(); size > 0; size /= 2) {
             for (int from = 1; from <= best.scene().strikes(); from += size) {
@@ -158,7 +161,7 @@ final class Shrinker {
         }
     }
 
-    /** Removes the skipped strikes that the smaller run never reaches. */
+    /** Shortens the list of strikes to skip, by removing the strikes that the shrunk run never reaches. */
     private void tidy() {
         failsWith(config().withSkipped(config().skipped().headSet(best.scene().strikes() + 1)));
     }

@@ -39,7 +39,7 @@ final class SimulatedClock implements TimeSource {
         return (long) (simulation.now() * 1_000 * rate);
     }
 
-    /** Advances the wall clock over time that is not simulated. */
+    /** Moves the wall clock forward by the given duration, without simulating that period. */
     void skip(Duration time) {
         skippedMillis += time.toMillis();
     }
@@ -48,7 +48,10 @@ final class SimulatedClock implements TimeSource {
         wallAheadMillis = aheadMillis;
     }
 
-    /** {@return the simulation time, in microseconds, in which this clock advances by the given nanoseconds} */
+    /**
+     * {@return how many microseconds of simulation time pass while this clock advances by the given number of
+     * nanoseconds}
+     */
     long micros(long ownNanos) {
         return (long) Math.ceil(ownNanos / (1_000 * rate));
     }

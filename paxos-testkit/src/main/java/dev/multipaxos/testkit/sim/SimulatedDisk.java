@@ -16,13 +16,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory directory that tracks all changes since the last fsync, so that a power loss can keep any part of them.
- * A power loss keeps either a prefix of the directory changes, like a journaling file system, or any subset of them.
- * Each sector of a file may keep its state after any of the writes that touched it. Killing the process leaves the
- * contents unchanged and still unsynced.
+ * An in-memory directory that tracks all changes since the last fsync, so that any part of those changes can survive a
+ * power loss. Of the changes to the directory itself, either a prefix survives, as in a journaling file system, or an
+ * arbitrary subset survives. Each sector of a file may be left in the state that it had after any one of the writes to
+ * that sector. Killing the process does not change the contents, and unsynced changes remain unsynced.
  *
  * <p>The disk can <i>fail</i> and report an error, or be silently <i>corrupted</i>. The storage must detect corruption
- * at the next start at the latest.
+ * no later than the node's next start.
  */
 final class SimulatedDisk implements Disk {
 
@@ -31,7 +31,7 @@ final class SimulatedDisk implements Disk {
         private static final long serialVersionUID = 1;
     }
 
-    private static final int FORCES_UNTIL_MARKED = 2; // the batch's own fsync and the next batch's
+    private static final int FORCES_UNTIL_MARKED = 2; // the fsync of the lost batch and the fsync of the next batch
 
     private final String path;
     private TreeMap<String, FileContent> names = new TreeMap<>();
@@ -58,7 +58,7 @@ final class SimulatedDisk implements Disk {
     private @Nullable SplittableRandom losesNextWrite;
     private boolean misdirects; // whether the lost write lands elsewhere
     private boolean shows; // whether the power fails as soon as later data is durable
-    private int showsIn; // fsyncs from the lost write until that power loss
+    private int showsIn; // the number of fsyncs between the lost write and that power loss
     private boolean damaged;
     private boolean found;
 
@@ -79,14 +79,14 @@ final class SimulatedDisk implements Disk {
     }
 
     /**
-     * Schedules a power loss soon after the next rename, to check that the data that the rename publishes is durable
+     * Schedules a power loss soon after the next rename. This checks that the contents of the renamed file are durable
      * too.
      */
     void losePowerAfterRename(int operations) {
         powerLostAfterRename = operations;
     }
 
-    /** Enables the seed's disk faults. */
+    /** Enables the disk faults that the seed selected. */
     void behave(Swarm swarm, SplittableRandom random) {
         shortWrites = swarm.has(Fault.SHORT_WRITE) ? random.split() : null;
         namesInAnyOrder = swarm.has(Fault.REORDERED_NAMES);
@@ -155,8 +155,9 @@ final class SimulatedDisk implements Disk {
     // ---- corruption ----
 
     /**
-     * Corrupts data at rest, if any is eligible. Half of the time only segments and snapshots are candidates, because
-     * they make up few of the bytes.
+     * Corrupts stored data, if any file has a range that may be corrupted. In half of the calls, only journal segments
+     * and snapshots are candidates. These files make up only a small share of the bytes on the disk, so they would
+     * otherwise rarely be picked.
      */
     void rot(SplittableRandom random) {
         boolean anywhere = random.nextBoolean();
@@ -193,17 +194,26 @@ final class SimulatedDisk implements Disk {
         misdirects = toAnotherPlace;
     }
 
-    /** Restricts the lost write to the journal, and cuts the power as soon as the storage must detect the loss. */
+    /**
+     * Ensures that the write that the disk loses is a journal write. The power is then cut as soon as enough later data
+     * is durable that the storage is required to detect the missing write.
+     */
     void losePowerWhenMarked() {
         shows = true;
     }
 
-    /** {@return whether the disk has corruption, which the storage must detect unless it overwrites it first} */
+    /**
+     * {@return whether the disk has corrupted data; the storage must detect the corruption unless it overwrites that
+     * data first}
+     */
     boolean isDamaged() {
         return damaged;
     }
 
-    /** {@return whether this failure reports the injected corruption, in which case the node is lost} */
+    /**
+     * {@return whether this failure reports the injected corruption, in which case the node cannot restart and must be
+     * replaced}
+     */
     boolean isFound(Throwable failure) {
         boolean names = failure instanceof StorageException named
                 && (named.code() == StorageException.Code.DAMAGED
@@ -264,7 +274,9 @@ final class SimulatedDisk implements Disk {
         return copy;
     }
 
-    /** Replaces the contents with those of another disk, treating them as fully synced. */
+    /**
+     * Replaces this disk's contents with the contents of another disk. The new contents are treated as fully synced.
+     */
     void become(SimulatedDisk other) {
         names.clear();
         other.names.forEach((name, content) -> {

@@ -6,13 +6,15 @@ import dev.multipaxos.runtime.node.SteppedNode;
 import java.util.SplittableRandom;
 
 /**
- * The background jobs of one incarnation of a node. In a real process each job has a thread. Here each step is an
- * event, scheduled after a random delay whenever there is work.
+ * The background jobs of one node, from a start to the next stop or crash. In a real process each job has a thread. In
+ * the simulation, each step of a job is an event. Whenever a job has work, its next step is scheduled after a random
+ * delay.
  */
 final class SimulatedJobs {
 
     private static final int IDLE_TICKS = 50;
-    private static final int SNAPSHOT_ASKED_TICKS = 1_000; // mean interval of operator snapshot requests
+    // the mean interval between an operator's requests for a snapshot
+    private static final int SNAPSHOT_ASKED_TICKS = 1_000;
     private static final int SCRUB_PAUSE_MICROS = 1_000; // maximum pause between two steps
 
     private final Simulation simulation;
@@ -58,7 +60,10 @@ final class SimulatedJobs {
         return owner.life() != life;
     }
 
-    /** Schedules the first tick and the first scrubber round, which trigger all other jobs. */
+    /**
+     * Schedules the first tick and the first round of the scrubber, which checks the disk for corruption. These two
+     * events trigger all other jobs.
+     */
     void begin() {
         planTick();
         if (swarm.scrubMicros() > 0 && owner.impostor() == null) {
@@ -133,7 +138,7 @@ final class SimulatedJobs {
         transfer();
     }
 
-    /** Starts a write. Only one fsync runs at a time, and records that arrive meanwhile wait for the next. */
+    /** Starts a write. Only one fsync runs at a time, and records that arrive meanwhile wait for the next fsync. */
     private void write() {
         if (!isOver() && !writing && node.hasRecords()) {
             idleTicks = 0;
@@ -159,7 +164,7 @@ final class SimulatedJobs {
         }
     }
 
-    /** Reads the journal for a member that lags. */
+    /** Reads values from the journal to serve a member that is catching up. */
     private void answer() {
         if (!isOver() && !answering && node.hasCatchUpRequests()) {
             answering = true;
@@ -231,7 +236,10 @@ final class SimulatedJobs {
         mailArrived();
     }
 
-    /** Writes a captured state, either promptly or after further slots were executed. */
+    /**
+     * Writes a snapshot that has been captured. The write happens either promptly or only after further slots have been
+     * executed.
+     */
     private void writeSnapshot() {
         if (!isOver() && !capturing && node.hasCaptured()) {
             capturing = true;

@@ -7,7 +7,10 @@ import dev.multipaxos.spi.DiskSpace;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Receives the listener events of one incarnation of a node, for the trace and the coverage. */
+/**
+ * Receives a node's listener events and records them in the trace and the coverage counts. An instance serves the node
+ * from a start to the next stop or crash.
+ */
 final class SimulatedListener implements NodeListener {
 
     private final SimulatedNode node;
@@ -38,7 +41,10 @@ final class SimulatedListener implements NodeListener {
         return full;
     }
 
-    /** Fails the run: all nodes execute the same log with a correct state machine, so they must not diverge. */
+    /**
+     * Makes the simulation run fail. All nodes execute the same log with a correct state machine, so they must not
+     * diverge.
+     */
     @Override
     public void divergenceDetected(String what) {
         throw new AssertionError("copies: " + what);

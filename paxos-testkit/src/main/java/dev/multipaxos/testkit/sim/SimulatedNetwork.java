@@ -19,9 +19,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries checksummed frames between nodes, like the transport. A frame is delivered intact or not at all, and may be
- * delayed or duplicated. Connections use the real handshake. Otherwise this network is worse than any real transport,
- * which preserves order.
+ * Carries checksummed frames between nodes, as a real transport does. A frame is delivered intact or not at all, and
+ * may be delayed or duplicated. Connections use the real handshake. In other respects this network is less reliable
+ * than any real transport: a real transport preserves the order of frames, but this network does not.
  */
 final class SimulatedNetwork {
 
@@ -33,7 +33,8 @@ final class SimulatedNetwork {
     private static final int DECODED_MASK = 7;
 
     /**
-     * A frame in flight, with its number, its protocol message if any, the sender's incarnation, and whether it is a
+     * A frame in flight. {@code message} is the protocol message in the frame, if there is one. {@code life} identifies
+     * the sender's incarnation, which changes at each restart. {@code again} specifies whether the frame is a
      * duplicate.
      */
     private record Flight(
@@ -82,15 +83,18 @@ final class SimulatedNetwork {
     }
 
     /**
-     * Holds back some messages to a node until the given time or the final healing. Intermediate calls of {@link #heal}
-     * do not release them.
+     * Holds back the matching messages to a node. The messages are released at the given time, or when fault injection
+     * ends if that is earlier. A call of {@link #heal} during fault injection does not release them.
      */
     void delay(int node, long until, Predicate<Message> messages) {
         late.set(node, new Late(until, messages));
         simulation.later(until - simulation.now(), this::release);
     }
 
-    /** {@return whether any messages are being held back} Two such delays at once usually stop all progress. */
+    /**
+     * {@return whether any messages are being held back} If messages are held back for two nodes at once, the cluster
+     * usually makes no progress.
+     */
     boolean isDelaying() {
         return late.stream().anyMatch(held -> held != null && simulation.now() < held.until);
     }
@@ -110,7 +114,7 @@ final class SimulatedNetwork {
         all.forEach(Runnable::run);
     }
 
-    /** Removes all cuts and clogs and resends the frames that they held. */
+    /** Restores all cut links, unclogs all nodes, and resends the frames that the clogs held back. */
     void heal() {
         for (boolean[] from : cut) {
             Arrays.fill(from, false);
@@ -188,7 +192,10 @@ final class SimulatedNetwork {
         return ours.refusal() == null;
     }
 
-    /** Makes the peers of a terminated process notice the loss after a delay and reconnect. */
+    /**
+     * Called when a process has terminated. After a delay, its peers notice that the connection is lost and try to
+     * reconnect.
+     */
     void lost(SimulatedNode gone) {
         for (SimulatedNode node : simulation.nodes()) {
             if (node != gone && node.isUp()) {
@@ -197,7 +204,7 @@ final class SimulatedNetwork {
         }
     }
 
-    /** Notifies a node that the connection it closed is down. */
+    /** After a node has closed a connection itself, notifies that node that the connection is down. */
     void notifyDisconnected(SimulatedTransport connector, int peer) {
         SimulatedNode node = connector.node();
         simulation.at(simulation.now() + 1, Event.Kind.DIAL, node, node.life(), peer, () -> {
@@ -208,7 +215,7 @@ final class SimulatedNetwork {
 
     // ---- one-shot requests ----
 
-    /** Sends a request as a client would. It completes or fails within 100 ms. */
+    /** Sends a request as a client would. The request completes or fails within 100 ms. */
     void ask(SimulatedQuestion question, Bytes hello, Bytes frame) {
         SimulatedNode asker = question.asker();
         int life = asker.life();
@@ -250,7 +257,7 @@ final class SimulatedNetwork {
             }
         });
         sendFromClient(to, connection, frame);
-        simulation.at( // Close the connection after the timeout, regardless of the requester's fate.
+        simulation.at( // Close the connection after the timeout, even if the requester has stopped or crashed.
                 simulation.now() + REQUEST_TIMEOUT_MICROS,
                 Event.Kind.MESSAGE,
                 to,
@@ -283,8 +290,8 @@ final class SimulatedNetwork {
         }
         int life = simulation.node(from).life();
         carry(new Flight(number, from, to, carried, crc, message, life, false), due);
-        // Only protocol messages are duplicated, because a definite failure relies on a forwarded command arriving at
-        // most once.
+        // Only protocol messages are duplicated. A forwarded command must arrive at most once, because a node relies on
+        // that when it reports that a command was definitely not applied.
         if (message != null && happens(Fault.DUPLICATION)) {
             carry(
                     new Flight(number, from, to, carried, crc, message, life, true),
@@ -379,7 +386,7 @@ final class SimulatedNetwork {
                 }
 
                 @Override
-                public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+                public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
                     check(envelope);
                     note(to, from + " → " + to + "  " + controlMessage);
                 }
@@ -409,7 +416,7 @@ final class SimulatedNetwork {
                 }
 
                 @Override
-                public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+                public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
                     note(to, "the codec would have decoded the bytes as " + controlMessage);
                 }
             });
@@ -425,7 +432,8 @@ final class SimulatedNetwork {
     // ---- clients ----
 
     /**
-     * Connects a client that is not a member. Returns the connection id, or 0 if the node is unavailable or refuses.
+     * Connects a client that is not a member. Returns the connection id, or 0 if the node is unavailable or refuses the
+     * connection.
      */
     long connectClient(SimulatedNode node, Bytes hello, Consumer<Bytes> frames) {
         if (!node.isUp()
@@ -448,7 +456,7 @@ final class SimulatedNetwork {
                 () -> node.clientLeft(connection));
     }
 
-    /** Sends a client's frame to a node. The frame is lost if the node restarts before it arrives. */
+    /** Sends a client's frame to a node. The frame is lost if the node restarts before the frame arrives. */
     void sendFromClient(SimulatedNode node, long connection, Bytes frame) {
         if (!happens(Fault.LOSS)) { // A lost frame models the loss of its connection.
             simulation.at(

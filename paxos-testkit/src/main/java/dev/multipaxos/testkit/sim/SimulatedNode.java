@@ -28,8 +28,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real node without its threads, on a simulated disk, network and clock. The work of its threads runs as simulation
- * events.
+ * Runs a real node on a simulated disk, network and clock. The node has no threads: the work that its threads would do
+ * runs as simulation events. The time from a start of the node to its next stop or crash is called an
+ * <i>incarnation</i>.
  */
 final class SimulatedNode {
 
@@ -45,11 +46,12 @@ final class SimulatedNode {
 
     private int life; // incremented at every start and every crash
     private int version; // the application version
-    // The number of limit increases. They are made only after the node has voted; before that, it uses the bootstrap
-    // limits.
+    // The number of times that the node's limits were raised. Limits are raised only after the node is allowed to vote.
+    // Until then, the node uses the limits that were set at bootstrap.
     private int upgrades;
     private long pausedUntil;
-    // Events that a pause has deferred run no earlier than this, even if the pause is shortened.
+    // The latest end time of any pause. Events that a pause has deferred do not run before this time, even if the pause
+    // is later shortened.
     private long latestPauseEnd;
     private @Nullable SteppedNode<Bytes, Bytes> running; // null while the node is down
     private @Nullable FileStorage opened;
@@ -59,7 +61,7 @@ final class SimulatedNode {
     private final LeaderInvariants leaderInvariants = new LeaderInvariants(); // across all incarnations
 
     private @Nullable SimulatedJobs jobs; // the jobs of this incarnation
-    private boolean hasReasonToLead; // as of the end of the last turn
+    private boolean hasReasonToLead; // as of the end of the last turn (event loop iteration)
     private boolean confirmed; // whether its storage was seen to be confirmed in any incarnation
     private boolean lost; // stopped permanently because its disk is corrupted
     private boolean startedWithLoss;
@@ -100,16 +102,16 @@ final class SimulatedNode {
     }
 
     /**
-     * {@return whether the event loop always fsyncs the journal itself} The other nodes in such a run decide for each
-     * fsync.
+     * {@return whether the event loop always fsyncs the journal itself} Only some nodes of a run do so. The other nodes
+     * of that run decide separately for each fsync whether the event loop performs it.
      */
     boolean alwaysForcesOnLoop() {
         return swarm.forcesOnLoop() && id % 2 == 0;
     }
 
     /**
-     * Returns the command codec. With {@link Codec#bytes} the loop validates forwarded proposals. With any other codec
-     * a separate thread validates them.
+     * Returns the command codec. The codec determines where forwarded proposals are validated. With {@link
+     * Codec#bytes}, the event loop validates them. With any other codec, a separate thread validates them.
      */
     private Codec<Bytes> commands() {
         return id % 3 == 0 ? Codec.bytes() : Codec.of(Bytes::toArray, Bytes::wrap);
@@ -133,7 +135,10 @@ final class SimulatedNode {
         return node != null && node.replica().isLeader();
     }
 
-    /** {@return whether its storage was seen to be confirmed in any incarnation} */
+    /**
+     * {@return whether the node was seen to be confirmed in any incarnation} A node is confirmed, and may vote, once
+     * the other initial members have recorded its storage id.
+     */
     boolean isConfirmed() {
         return confirmed;
     }
@@ -174,7 +179,7 @@ final class SimulatedNode {
         latestPauseEnd = Math.max(latestPauseEnd, time);
     }
 
-    /** {@return the node's observer} An impostor has a separate one whose results are ignored. */
+    /** {@return the node's observer} An {@link Impostor} has a separate observer, whose results are ignored. */
     Observer observer() {
         return observer;
     }
@@ -183,7 +188,7 @@ final class SimulatedNode {
         return facts;
     }
 
-    /** {@return the id of its storage} */
+    /** {@return the storage id of the node's data directory} */
     long storageId() {
         return node().storageId();
     }
@@ -257,7 +262,8 @@ final class SimulatedNode {
     // ---- starts and stops ----
 
     /**
-     * Starts the node from the contents of its disk. A disk failure or power loss during the start takes it down again.
+     * Starts the node from the contents of its disk. If the disk fails or the power is lost during the start, the node
+     * goes down again.
      */
     void start() {
         if (running != null || gone || !joined) {
@@ -468,7 +474,8 @@ final class SimulatedNode {
     /** Checks the node's invariants at the end of a turn. */
     void turned(SteppedNode<Bytes, Bytes> node) {
         Replica replica = node.replica();
-        if (stranger != null) { // For members added later, the log names the storage that may vote.
+        // For a member that was added after bootstrap, the log records which storage id may vote.
+        if (stranger != null) {
             boolean mayVote = stranger.isEmpty() && swarm.isFounder(id) && node.isConfirmed();
             check(
                     !replica.isLeader() && !mayVote,
@@ -479,7 +486,8 @@ final class SimulatedNode {
         simulation.foreignState().checkProgress(this);
         check(!(replica.isLeader() && swarm.isWitness(id)), () -> "witness: " + this + " leads");
         boolean hadReason = hasReasonToLead;
-        // A reason to lead that has just ended still counts for one turn.
+        // A node with a full disk may lead only if it is required to lead or is transferring leadership. Such a reason
+        // still counts for one turn after it has ended.
         hasReasonToLead = replica.register().mustLead(id) || replica.isHandingOver();
         if (replica.isLeader()) {
             check(
@@ -531,14 +539,14 @@ final class SimulatedNode {
         return installs;
     }
 
-    /** {@return whether its state machine has a store of its own} */
+    /** {@return whether the node's state machine has its own store} */
     boolean hasStore() {
         return machine != null && machine.store() != null;
     }
 
     /**
-     * Restarts the node with its disk but without its state machine's store. This happens only after the journal was
-     * trimmed, so that recovery needs the peers.
+     * Simulates the loss of the state machine's store. The node restarts with its disk intact but with an empty store.
+     * The loss is injected only after the journal has been trimmed, so that the node needs its peers to recover.
      *
      * @return false if there is no store, or the store must not be lost
      */
@@ -548,7 +556,9 @@ final class SimulatedNode {
             return false;
         }
         if (facts.trimmedUpTo() == 0) {
-            return true; // Its own log would restore the whole store, so leave the loss to a later strike.
+            // The node could rebuild the whole store from its own journal, so leave the loss to a later fault
+            // injection.
+            return true;
         }
         simulation.crash(this, true);
         store.lose();
@@ -560,7 +570,7 @@ final class SimulatedNode {
 
     // ---- impostors ----
 
-    /** {@return a second process with this node's id} The caller sets its disk with {@link #becomes}. */
+    /** {@return a second process with this node's id} The caller sets the new process's disk with {@link #becomes}. */
     SimulatedNode twin(SplittableRandom itsRandom) {
         hasTwin = true;
         SimulatedNode twin = new SimulatedNode(simulation, swarm, itsRandom, invariantChecker, id);
@@ -569,7 +579,7 @@ final class SimulatedNode {
         return twin;
     }
 
-    /** Turns the node into an impostor with the given disk, from its next start on. */
+    /** Turns the node into an impostor that uses the given disk. The change takes effect at the node's next start. */
     void becomes(Impostor another, SimulatedDisk content) {
         stranger = another;
         disk.become(content);
@@ -581,7 +591,7 @@ final class SimulatedNode {
         return stranger;
     }
 
-    /** {@return whether the node counts against the number of nodes that may be missing} */
+    /** {@return whether the node counts as one of the failed nodes that the cluster must tolerate} */
     boolean countsAsFaulty() {
         return disk.isDamaged() || work.awaitsDamage() || stranger != null || hasTwin;
     }
@@ -590,7 +600,7 @@ final class SimulatedNode {
         return gone;
     }
 
-    /** {@return whether it was ever started} */
+    /** {@return whether the node was ever started} */
     boolean hasJoined() {
         return joined;
     }
@@ -613,7 +623,7 @@ final class SimulatedNode {
         return change;
     }
 
-    /** Handles the peers' refusal of this node, either as an impostor or as a removed member. */
+    /** Called when the peers have refused this node. The node must be either an impostor or a removed member. */
     void isRefused(StorageRefused e) {
         check(
                 e.reason() == StorageRefused.Reason.REMOVED

@@ -15,13 +15,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents a state machine with its own store to the node. The store shares the node's disk but is not among its files,
- * so a power loss may occur in the middle of a slot or of an {@code install}.
+ * Connects the node to a state machine that has its own store. The store is on the same disk as the node's files, but
+ * is separate from those files. A power loss may therefore occur while the store is being written, in the middle of a
+ * slot or during an {@code install}.
  */
 record SimulatedStore(ObservedMachine machine, CheckedStore store, DurableFacts facts, SimulatedDisk disk)
         implements DurableStateMachine<Bytes, Bytes>, StateMachineWrapper {
 
-    /** {@return the state machine for the node, which is durable if the machine has a store} */
+    /** {@return the state machine that the node should use; it is durable if the given machine has a store} */
     static StateMachine<Bytes, Bytes> of(ObservedMachine machine, DurableFacts facts, SimulatedDisk disk) {
         CheckedStore store = machine.store();
         return store == null ? machine : new SimulatedStore(machine, store, facts, disk);

@@ -18,7 +18,10 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One incarnation's endpoint of the {@link SimulatedNetwork}. Frames are queued until the next flush. */
+/**
+ * A node's endpoint in the {@link SimulatedNetwork}. The node gets a new endpoint at each start. Frames are queued
+ * until the next flush.
+ */
 final class SimulatedTransport implements Transport {
 
     private final SimulatedNetwork network;
@@ -27,7 +30,7 @@ final class SimulatedTransport implements Transport {
     /** A frame that awaits the next flush. The peer is 0 if the frame goes to a client. */
     private record Unflushed(int peer, Runnable sending) {}
 
-    private final Set<Integer> wanted = new TreeSet<>(); // the peers that are to be connected
+    private final Set<Integer> wanted = new TreeSet<>(); // the peers to which the node wants a connection
     private final Set<Integer> connecting = new TreeSet<>();
     private final Set<Integer> links = new TreeSet<>(); // the peers that are connected
     private final Map<Long, Consumer<Bytes>> clients = new HashMap<>(); // by connection
@@ -83,7 +86,7 @@ final class SimulatedTransport implements Transport {
         }
     }
 
-    /** {@return whether a peer is to be connected} */
+    /** {@return whether the node wants a connection to the given peer} */
     boolean wants(int peer) {
         return wanted.contains(peer);
     }
@@ -104,7 +107,7 @@ final class SimulatedTransport implements Transport {
 
     // ---- links to peers
 
-    /** Starts a connection attempt. Returns false if one to this peer is already in progress. */
+    /** Starts a connection attempt. Returns false if an attempt to connect to this peer is already in progress. */
     boolean beginConnecting(int peer) {
         return connecting.add(peer);
     }
@@ -168,7 +171,7 @@ final class SimulatedTransport implements Transport {
         }
     }
 
-    /** {@return the content of a frame; null if it is a message of the protocol} */
+    /** {@return the control message in a frame, or null if the frame holds a protocol message} */
     private static @Nullable ControlMessage controlMessage(Bytes frame) {
         List<ControlMessage> found = new ArrayList<>();
         try {
@@ -177,7 +180,7 @@ final class SimulatedTransport implements Transport {
                 public void onMessage(Envelope envelope, Message message) {}
 
                 @Override
-                public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+                public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
                     found.add(controlMessage);
                 }
             });
@@ -202,7 +205,9 @@ final class SimulatedTransport implements Transport {
         clients.put(connection, frames);
     }
 
-    /** {@return whether the client is still connected} Frames that arrive after it disconnected are dropped. */
+    /**
+     * {@return whether the client is still connected} Frames that arrive after the client has disconnected are dropped.
+     */
     boolean hasClient(long connection) {
         return clients.containsKey(connection);
     }

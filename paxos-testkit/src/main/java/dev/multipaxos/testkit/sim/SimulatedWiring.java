@@ -22,7 +22,8 @@ import java.util.function.LongConsumer;
  */
 final class SimulatedWiring implements Wiring {
 
-    // The margin is needed because a snapshot's log time is noticed late.
+    // Both limits include a margin of 500 ms, because this class notices only after a delay that a snapshot has
+    // advanced the log time.
     private static final long STAMP_AHEAD_MILLIS = 5_000 + 500;
     private static final long STAMP_AHEAD_RENEWED_MILLIS = 30_000 + 500;
     private static final long STAMP_SLEW = 100;
@@ -35,11 +36,12 @@ final class SimulatedWiring implements Wiring {
     private final ObservedMachine machine;
     private final Observer observer;
     private final OutageCheck outages;
-    // The latest log time that the node has executed or proposed, or its wall clock time at startup.
+    // The latest log time of any batch that the node has executed or proposed. The initial value is the node's wall
+    // clock time at startup.
     private long logMillis;
     private long logNanos; // the node's monotonic time when logMillis was set
     private boolean renewed; // Whether the node has renewed the sessions since its timestamps last jumped ahead.
-    private long chosenUpTo; // the last slot passed on for execution in this incarnation
+    private long chosenUpTo; // the last slot that was passed on for execution since the node started
 
     SimulatedWiring(
             SimulatedNode node,
@@ -68,8 +70,8 @@ final class SimulatedWiring implements Wiring {
     }
 
     /**
-     * Returns an accelerated clock. Elections take only milliseconds here, so transfer timeouts of several seconds
-     * would otherwise practically never expire.
+     * Returns an accelerated clock. Elections take only milliseconds in the simulation, so transfer timeouts of several
+     * seconds would otherwise practically never expire.
      */
     @Override
     public TimeSource transferTime() {
@@ -109,7 +111,7 @@ final class SimulatedWiring implements Wiring {
     @Override
     public Driver.Journal journal(Driver.Journal journal, LongConsumer durable) {
         if (node.impostor() != null) {
-            return journal; // An impostor's records are not checked, because no peer trusts it.
+            return journal; // An impostor's records are not checked, because no peer trusts an impostor.
         }
         return faultHook.journal(
                 node.id(),
@@ -162,9 +164,10 @@ final class SimulatedWiring implements Wiring {
     }
 
     /**
-     * Checks the timestamp of a new batch against the log time, which advances with the node's clock. The timestamp may
-     * be ahead by at most the largest allowed wall clock jump, or by half the session timeout if the sessions were
-     * renewed before. The batch that renews the sessions may have any timestamp.
+     * Checks the timestamp of a new batch against the log time, which advances with the node's clock. Normally, the
+     * timestamp may be ahead of the log time by at most the largest allowed jump of the wall clock. If the node has
+     * already renewed the sessions, the timestamp may be ahead by up to half the session timeout. The batch that renews
+     * the sessions may have any timestamp.
      */
     private void checkStamp(Message.Accept accept, Value.Batch batch) {
         if (invariantChecker.isProposed(accept.slot(), batch)) {
@@ -224,7 +227,7 @@ final class SimulatedWiring implements Wiring {
 
             @Override
             public void readReady(long token, long slot) {
-                // Other nodes query the members directly, so they have no read round to check.
+                // Nodes other than the leader query the members directly, so they have no read round to check.
                 if (node.replica().isLeader()) {
                     invariantChecker.confirmed(node.id(), node.replica().ballot(), slot);
                 }

@@ -13,11 +13,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a whole cluster in one thread: the real protocol, driver, codecs and file storage on simulated disks, networks
- * and clocks. The seed determines all random choices, so the same seed repeats the same run, event by event.
+ * Runs a whole cluster in one thread. The nodes use the library's real protocol, driver, codecs and file storage. Their
+ * disks, network and clocks are simulated. The seed determines all random choices, so the same seed repeats the same
+ * run, event by event.
  *
- * <p>A run first injects faults and checks the safety invariants after every event. Then it heals at least a quorum,
- * and the cluster must make progress: elect one stable leader, choose (commit) a new command, and converge.
+ * <p>A run first injects faults and checks the safety invariants after every event. Then the run <i>heals</i> the
+ * cluster: it stops injecting faults and brings at least a quorum of nodes back into service. The healed cluster must
+ * make progress. It must elect one stable leader, choose (commit) a new command, and converge to the same state on all
+ * running nodes.
  *
  * <p>Not thread-safe. An instance runs only once.
  */
@@ -25,13 +28,13 @@ public final class Simulation {
 
     private static final int BLIND_SEARCHES = 8; // one in this many seeds searches for a linearization without the log
     /**
-     * Extra time for repair, which waits during and shortly after a snapshot transfer: 30 s on a clock that runs fifty
-     * times as fast.
+     * Extra time that is allowed for the repair of a disk. A repair waits while a snapshot transfer is in progress, and
+     * for 30 s after the transfer. Those 30 s are measured on a clock that runs fifty times as fast as the simulation.
      */
     private static final long REPAIR_MICROS = 1_200_000;
 
     private static final int STEPS_KEPT = 1_000;
-    private static final long QUIET_MICROS = 40_000_000; // a snapshot's receiver is forgotten after 30 s
+    private static final long QUIET_MICROS = 40_000_000; // the sender of a snapshot forgets the receiver after 30 s
     private static final long HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
     private final long seed;
@@ -109,7 +112,7 @@ public final class Simulation {
     }
 
     /**
-     * Keeps the last steps for {@link Violation#trace}. This slows the run but does not change it.
+     * Keeps the last steps for {@link Violation#trace}. Tracing slows the run down but does not change its events.
      *
      * @return this
      */
@@ -131,8 +134,8 @@ public final class Simulation {
     /**
      * Runs the simulation.
      *
-     * @param maxEvents the number of events during which faults are injected; the events of the healing phase are
-     *     additional
+     * @param maxEvents the number of events during which faults are injected. The events of the healing phase do not
+     *     count toward this number.
      * @return the outcome
      * @throws Violation if a safety invariant was violated, or the healed cluster made no progress
      */
@@ -208,8 +211,9 @@ public final class Simulation {
     }
 
     /**
-     * Reports a violation from a context where throwing would not end the run: a node catches the exceptions of
-     * queries, and a future catches the exceptions of its callbacks. The run ends after the current event.
+     * Reports a violation from a context in which throwing an exception would not end the run. For example, a node
+     * catches the exceptions of queries, and a future catches the exceptions of its callbacks. The run ends after the
+     * current event.
      */
     void found(Throwable wrong) {
         if (found == null) {
@@ -246,7 +250,10 @@ public final class Simulation {
         return calm;
     }
 
-    /** {@return whether every message must be decoded, for the trace or for a test that modifies messages} */
+    /**
+     * {@return whether every message must be decoded, which is the case if the run is traced or a test may modify
+     * messages}
+     */
     boolean isWatched() {
         return observer.trace() != null || faultHook != FaultHook.NONE;
     }
@@ -313,7 +320,10 @@ public final class Simulation {
 
     // ---- healing ----
 
-    /** Restarts enough nodes for every quorum, possibly all, and checks that they make progress. */
+    /**
+     * Brings enough nodes back into service to form every kind of quorum, and checks that those nodes make progress.
+     * Sometimes all nodes are brought back.
+     */
     private void heal() {
         calm = true;
         network.heal();
@@ -340,7 +350,7 @@ public final class Simulation {
         impostorFaults.restartImpostors(healed);
         observer.world(() -> "healed: " + healed);
         long slots =
-                // Slots to catch up on, plus pending calls, each of which may need its own slot.
+                // The number of slots that a node may have to catch up on, plus one slot for each pending call.
                 invariantChecker.executed() + clients.open().size() + 1;
         long bound = 200 * electionMicros + 20L * Swarm.TICK_MICROS * slots + swarm.transferMicros();
         await(bound, "identity: every impostor is rejected and stops", healed, impostorFaults::areGone);
@@ -382,7 +392,8 @@ public final class Simulation {
                 "repair: data lost on a corrupted disk is recovered from the peers, and the disk is intact" + " again",
                 healed,
                 () -> repairs.areDone(now));
-        long settled = now + network.flightMicrosMax() + 10 * electionMicros; // old campaigns may still arrive
+        // messages from earlier elections may still arrive
+        long settled = now + network.flightMicrosMax() + 10 * electionMicros;
         await(
                 bound,
                 "liveness: a healed cluster has one leader, with the highest priority among the eligible" + " nodes",
@@ -441,7 +452,10 @@ public final class Simulation {
                 () -> "liveness: a leader that all nodes can reach keeps its ballot, " + stays + ": " + healed);
     }
 
-    /** Checks for leaks. State that is in flight varies between scans, while leaked state appears in all of them. */
+    /**
+     * Checks for leaks. State that belongs to work in progress varies between scans, while leaked state appears in
+     * every scan.
+     */
     private void checkNoLeaks(List<SimulatedNode> healed) {
         for (SimulatedNode node : healed) {
             LeakCheck leakCheck = new LeakCheck();

@@ -9,23 +9,25 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The options that a seed chooses from, and the choices that are suppressed. A failure prints the text form, which
- * {@link #parse} reads.
+ * The options that a seed chooses from, and the choices that are suppressed. A failure message includes the
+ * configuration as text, and {@link #parse} reads that text.
  *
- * <p>A fault that is not in {@code faults} is never chosen, which changes all other random choices. A fault in {@code
- * without}, or a strike (one injection of a fault) in {@code skipped}, is chosen but suppressed. All other choices then
- * stay the same, which is how a failure is shrunk.
+ * <p>There are two ways to exclude a fault. A fault that is missing from {@code faults} is never chosen, but removing a
+ * fault from that list changes all other random choices of a seed. A fault that is listed in {@code without} is still
+ * chosen, but is then suppressed. Likewise, {@code skipped} suppresses individual strikes (a strike is one injection of
+ * a fault). Suppression leaves all other random choices unchanged, so the simulator uses it to shrink a failing run.
  *
  * @param sizeMin the minimum number of nodes
  * @param sizeMax the maximum number of nodes
  * @param faults the faults that may be chosen
  * @param forced the faults that are enabled whether or not they were chosen
  * @param without the faults that are suppressed even if they were chosen
- * @param skipped the numbers, counted from 1, of the strikes that are suppressed
+ * @param skipped the strikes that are suppressed, identified by number. The first strike of a run has number 1.
  * @param commandsMax the maximum number of commands and reads that clients submit before healing
- * @param unboundedEvery disk corruption is normally <i>bounded</i>: the intact disks still form every quorum, and the
- *     cluster must make progress. One in this many seeds with corruption is <i>unbounded</i>: any disk may be hit, and
- *     only safety is checked. 0 disables unbounded runs
+ * @param unboundedEvery how often disk corruption is unbounded. Normally corruption is <i>bounded</i>: the nodes with
+ *     intact disks can still form every kind of quorum, and the cluster must make progress. Among the seeds that
+ *     corrupt disks, one in {@code unboundedEvery} is <i>unbounded</i>: any disk may be corrupted, and only safety is
+ *     checked. The value 0 disables unbounded runs.
  * @param newcomers the maximum number of nodes that may join when the membership changes
  */
 public record SimulationConfig(
@@ -75,7 +77,8 @@ public record SimulationConfig(
     }
 
     /**
-     * Creates a configuration that suppresses no faults. Corruption is unbounded in one of eight seeds that choose it.
+     * Creates a configuration that suppresses no faults. Among the seeds that corrupt disks, one in eight may corrupt
+     * any number of disks.
      *
      * @param sizeMin the minimum number of nodes
      * @param sizeMax the maximum number of nodes
@@ -103,7 +106,8 @@ public record SimulationConfig(
      * @param without the faults that are suppressed even if they were chosen
      * @param skipped the numbers of the strikes that are suppressed
      * @param commandsMax the maximum number of commands and reads that clients submit before healing
-     * @param unboundedEvery one in this many seeds with corruption is unbounded; 0 for none
+     * @param unboundedEvery among the seeds that corrupt disks, one in this many may corrupt any number of disks. The
+     *     value 0 disables such runs.
      */
     public SimulationConfig(
             int sizeMin,
@@ -121,7 +125,7 @@ public record SimulationConfig(
      * Parses the output of {@link #toString}, such as {@code nodes=3..5,faults=LOSS+KILL} or {@code faults=-SLOW_DISK}.
      *
      * @param text {@code default}, or comma-separated settings
-     * @return the configuration; omitted settings are as in {@link #DEFAULT}
+     * @return the configuration. A setting that the text omits takes its value from {@link #DEFAULT}.
      * @throws IllegalArgumentException if the text is invalid; the message states the error and the valid choices
      */
     public static SimulationConfig parse(String text) {

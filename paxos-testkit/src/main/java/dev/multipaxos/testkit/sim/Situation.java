@@ -1,9 +1,10 @@
 package dev.multipaxos.testkit.sim;
 
 /**
- * Coverage points that a thorough simulation reaches at times. None is an error, but a simulation that never reaches a
- * point has not tested the code that handles it. All are observed from outside, in messages, records and a replica's
- * visible state.
+ * Situations that a thorough simulation should reach at least occasionally. They serve as coverage points. A situation
+ * is not an error, but a simulation that never reaches a situation has not tested the code that handles that situation.
+ * All situations are detected from outside the nodes, by observing messages, journal records and each replica's visible
+ * state.
  */
 public enum Situation {
     // ---- elections ----
@@ -13,7 +14,7 @@ public enum Situation {
     PRE_VOTE_REFUSED,
     /** Two nodes campaigned at the same time, each with its own ballot. */
     TWO_CANDIDATES,
-    /** Two nodes were leader at the same time, the older one unaware that it was deposed. */
+    /** Two nodes were leader at the same time, because the older leader did not know that it had been deposed. */
     TWO_LEADERS,
     /** A leader stepped down while some of its proposed slots were not yet chosen. */
     STEPPED_DOWN_WITH_OPEN_SLOTS,
@@ -26,15 +27,18 @@ public enum Situation {
     /** A promise reported a slot that its sender knew to be chosen. */
     PROMISE_TOLD_CHOICE,
 
-    /** A node withheld a promise because it had granted a lease to another node, or may have before a restart. */
+    /**
+     * A node withheld a promise because it had granted a lease to another node, or because it might have granted a
+     * lease before it restarted.
+     */
     PROMISE_BARRED,
 
     // ---- merging ----
-    /** A new leader filled a hole with a no-op. */
+    /** A new leader filled an empty slot with a no-op. */
     HOLE_FILLED,
-    /** A command that an older ballot had proposed was proposed again at a higher one. */
+    /** A command that had been proposed at one ballot was proposed again at a higher ballot. */
     PROPOSED_AGAIN,
-    /** Two ballots proposed two values in one slot. */
+    /** Two different values were proposed for one slot, at two different ballots. */
     TWO_VALUES_FOR_ONE_SLOT,
 
     // ---- phase 2 ----
@@ -49,21 +53,25 @@ public enum Situation {
     /** An acceptor voted for a value that it knew to be chosen. */
     VOTE_FOR_CHOICE,
     /**
-     * An accept arrived for a slot in which the receiver knew another value to be chosen, but knew of no higher ballot.
+     * An {@code Accept} arrived for a slot, and the receiver already knew that a different value was chosen in that
+     * slot. The receiver knew of no ballot higher than the ballot of the message.
      */
     ACCEPT_OF_ANOTHER_CHOICE,
-    /** An accept arrived for a slot that the receiver had cleared from memory. */
+    /** An {@code Accept} arrived for a slot that the receiver had already dropped from memory. */
     ACCEPT_OF_CLEARED_SLOT,
-    /** An accept was too far ahead for the in-memory ring and got no response. */
+    /**
+     * An {@code Accept} got no response, because its slot was too far ahead to fit in the receiver's in-memory buffer
+     * of slots.
+     */
     ACCEPT_BEYOND_RING,
     /**
-     * A leader's watermark (commit index) covered a slot that the receiver had accepted at another ballot, so the
-     * receiver did not mark the slot as chosen.
+     * A leader's watermark (commit index) covered a slot in which a follower had accepted a value at a different
+     * ballot. The follower therefore did not mark the slot as chosen.
      */
     WATERMARK_NOT_BELIEVED,
 
     // ---- catch-up and dropping ----
-    /** A node learned from a peer a chosen value that it had not voted for. */
+    /** A node had not voted for a chosen value, and learned that value from a peer. */
     CHOICE_LEARNED,
     /** A candidate fetched values that it was missing. */
     CATCH_UP_OF_CANDIDATE,
@@ -71,7 +79,7 @@ public enum Situation {
     CATCH_UP_OF_LEADER,
     /** A lagging member was served from the journal. */
     CATCH_UP_FROM_JOURNAL,
-    /** A prefix that all members hold was cleared from memory. */
+    /** A node dropped a prefix of the log from memory, after all members had stored and executed that prefix. */
     CLEARED,
 
     // ---- snapshots ----
@@ -85,7 +93,10 @@ public enum Situation {
     INSTALLED_AS_FOLLOWER,
     /** A candidate installed a peer's snapshot. */
     INSTALLED_AS_CANDIDATE,
-    /** A command that was submitted before its member installed a peer's snapshot received its result. */
+    /**
+     * A command was submitted at a member, the member then installed a peer's snapshot, and the caller still received
+     * the command's result.
+     */
     ANSWERED_AFTER_INSTALL,
     /** A snapshot chunk did not arrive and was requested again. */
     TRANSFER_RESUMED,
@@ -97,7 +108,7 @@ public enum Situation {
     TRIM_HELD_BY_TRANSFER,
     /** A node started from a journal whose first records were trimmed. */
     TRIMMED,
-    /** A node started from a journal in which a trimmed segment's file was reused. */
+    /** A node started from a journal in which a segment reused the file of an earlier, trimmed segment. */
     SEGMENT_USED_AGAIN,
 
     // ---- reads ----
@@ -113,11 +124,14 @@ public enum Situation {
     REPEAT_ANSWERED,
     /** A client retried a command and received the result. */
     ANSWERED_AFTER_RETRY,
-    /** A command's sequence number was too far ahead of its session's floor, so the command was not executed. */
+    /**
+     * A command's sequence number was too far ahead of the lowest unacknowledged sequence number of its session, so the
+     * command was not executed.
+     */
     OUTSIDE_WINDOW,
     /** A member's call failed because the member's session no longer existed. */
     SESSION_LOST,
-    /** A deadline passed after the command was sent. */
+    /** A call's deadline passed after its command had been sent, so the outcome was unknown. */
     OUTCOME_UNKNOWN,
     /** A member rejected a call because it was overloaded. */
     OVERLOADED,
@@ -158,17 +172,25 @@ public enum Situation {
     REFUSED_ON_FULL_DISK,
     /** A node detected disk corruption, reported it and stopped permanently. */
     DAMAGE_FOUND,
-    /** A start found the disk intact, after the previous start had detected data loss on it. */
+    /**
+     * A node found its disk intact at a start, although it had detected data loss on that disk at the previous start.
+     */
     DISK_REPAIRED,
-    /** The scrubber found corruption that no read had encountered, and the node continued. */
+    /**
+     * The scrubber (the background check of the disk) found corruption that no read had encountered, and the node
+     * continued.
+     */
     SCRUB_FOUND_DAMAGE,
-    /** A scrubber round found no corruption after an earlier one had: a snapshot and a trim made the data obsolete. */
+    /**
+     * A round of the scrubber found no corruption, although an earlier round had found some. A snapshot and a trim had
+     * made the corrupt data obsolete.
+     */
     DAMAGE_REPAIRED,
     /** A node that had lost chosen values recovered by fetching them from its peers. */
     REBUILT_BY_VALUES,
     /** A node that had lost chosen values recovered by installing a peer's snapshot that covers them. */
     REBUILT_BY_SNAPSHOT,
-    /** A node resolved a slot for which it had lost its own vote. */
+    /** A node had lost its own vote for a slot, and later resolved the state of that slot. */
     UNKNOWN_SLOT_RESOLVED,
     /** A node whose disk was wiped was refused, and stopped. */
     WIPED_NODE_REFUSED,
@@ -178,13 +200,19 @@ public enum Situation {
     TWIN_REFUSED,
     /** A power loss or disk failure prevented a node from starting. */
     FAILED_AT_START,
-    /** A start found fewer records than were appended: an unsynced tail was lost and truncated. */
+    /**
+     * A starting node found fewer journal records than it had appended. The unsynced end of the journal had been lost
+     * and was truncated.
+     */
     TAIL_LOST,
-    /** A start found records that had never been synced. */
+    /** A starting node found journal records that had never been synced. */
     TAIL_KEPT,
     /** A node refused to start on the store of another cluster. */
     FOREIGN_STORE_REFUSED,
-    /** A node refused a peer that runs on a data directory of another cluster with the same bootstrap configuration. */
+    /**
+     * A node refused a peer whose data directory belongs to another cluster. That cluster has the same bootstrap
+     * configuration.
+     */
     FOREIGN_DIRECTORY_REFUSED,
     /** An old copy of a disk was started many times without reaching a peer. */
     OLD_COPY_STARTED_OFTEN

@@ -9,8 +9,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks, across all incarnations of a node, which snapshots are or may be on its disk, their contents, and how much of
- * the log the state machine's own store covers, if it has one.
+ * Tracks which snapshots are on a node's disk or may be there, and the contents of those snapshots. If the state
+ * machine has its own store, this class also tracks how much of the log that store covers. The information is kept
+ * across restarts of the node. A snapshot is <i>unverified</i> until it has been restored successfully.
  */
 final class SnapshotFacts {
 
@@ -53,9 +54,9 @@ final class SnapshotFacts {
     }
 
     /**
-     * Checks the snapshot that a start finds.
+     * Checks the snapshot that the node finds when it starts.
      *
-     * @param id the snapshot, or null if there is no intact one
+     * @param id the snapshot, or null if there is no intact snapshot
      * @param isAtFault whether the disk was corrupted or unreadable, in which case the newest snapshot may be lost
      */
     void found(SnapshotStore.@Nullable Id id, boolean isAtFault) {
@@ -80,7 +81,10 @@ final class SnapshotFacts {
                         + " that differ from the bytes written");
     }
 
-    /** Records the slot up to which the state machine's own store is durable. It decreases if the store is lost. */
+    /**
+     * Records the slot up to which the state machine's own store is durable. This slot number decreases if the store is
+     * lost.
+     */
     void isStored(long slot) {
         storedUpTo = slot;
     }
@@ -90,7 +94,7 @@ final class SnapshotFacts {
         return Math.max(upTo, storedUpTo);
     }
 
-    /** {@return whether a snapshot that covers this slot has been durable, verified or not} */
+    /** {@return whether a verified or unverified snapshot that covers this slot has become durable} */
     boolean reaches(long slot) {
         return slot <= Math.max(upTo, triedUpTo);
     }

@@ -14,9 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tests the life cycle of a snapshot: it is captured between two slots, written while the state machine continues, and
- * restored into a fresh state machine or one that has advanced further. The restored machine must then behave like the
- * original.
+ * Tests the life cycle of a snapshot. The snapshot is captured between two slots, and is written while the state
+ * machine continues to run. It is then restored, either into a fresh state machine or into a state machine that has
+ * advanced beyond the snapshot. The restored machine must then behave like the original.
  */
 final class SnapshotTrial<C, R extends @Nullable Object> {
 
@@ -24,7 +24,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     private static final int COMMANDS_MAX = 16;
     private static final int COPIES = 5;
 
-    /** An immutable copy of a context, because the original is reused. */
+    /** An immutable copy of a context, because the original context object is reused. */
     record Place(long slot, Instant logTime, int version, long session) implements Context {
         Place(Context at) {
             this(at.slot(), at.logTime(), at.version(), at.session());
@@ -42,7 +42,10 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
 
     private record Ended(Context at, long ended) implements Happened {}
 
-    /** Describes, for failure messages, how a machine that must match the original reached its state. */
+    /**
+     * Describes how a copy of the state machine reached its state. The description appears in the failure message if
+     * the copy does not match the original.
+     */
     private record Tried(String check, String how, String hint) {
         static Tried snapshot(String how) {
             return new Tried("snapshot: captured at ", how, "");
@@ -126,17 +129,17 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         return machine;
     }
 
-    /** Replays a command of the original on the copy. */
+    /** Applies to the copy a command that the original state machine has applied. */
     void applied(Context at, Bytes command, Bytes answer) {
         happened(new Applied(new Place(at), command, answer));
     }
 
-    /** Replays a timer of the original on the copy. */
+    /** Fires the copy's timer, because the original's timer has fired. */
     void timer(Context at) {
         happened(new Fired(new Place(at)));
     }
 
-    /** Replays a session end of the original on the copy. */
+    /** Notifies the copy that a session has ended, as the original was notified. */
     void sessionEnded(Context at, long session) {
         happened(new Ended(new Place(at), session));
     }
@@ -223,8 +226,8 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     /**
      * Writes the captured snapshot, restores it and replays the later inputs.
      *
-     * @param original the captured machine, which has since advanced; null if it uses the node's store and must not be
-     *     modified
+     * @param original the state machine from which the snapshot was captured, and which has advanced since then. Pass
+     *     null if that machine uses the node's store, because such a machine must not be modified.
      * @return the state machine that replaces the original
      */
     StateMachine<C, R> finish(@Nullable StateMachine<C, R> original) {
@@ -249,7 +252,10 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         return next;
     }
 
-    /** Crashes the copy in the middle of the last slot, and replays the inputs that its store does not hold. */
+    /**
+     * Crashes the copy in the middle of the last slot, and then replays the inputs whose effects are missing from the
+     * copy's store.
+     */
     private void checkRecovery(StandaloneStore<C, R> stored) {
         long held = stored.endWithinSlot();
         Tried again = Tried.store(held);

@@ -17,13 +17,14 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A durable state machine that belongs to no node and is driven like a non-durable one, for testing snapshots. Its
- * process is restarted before each snapshot install, and often also during the install.
+ * Wraps a durable state machine that belongs to no node and is used to test snapshots. Callers use the wrapper as they
+ * would use a non-durable state machine. The wrapper simulates a process restart before it installs a snapshot, and
+ * often also during the install.
  */
 final class StandaloneStore<C, R extends @Nullable Object> implements StateMachine<C, R>, StateMachineWrapper {
 
     private static final String WHO = "a standalone copy of the state machine";
-    private static final int READS_MAX = 8; // bounds the reads of a snapshot before the injected crash
+    private static final int READS_MAX = 8; // the maximum number of reads from a snapshot before the injected crash
 
     private final GuardedWorkload<C, R> workload;
     private final Store files;

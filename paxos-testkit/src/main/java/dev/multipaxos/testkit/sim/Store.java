@@ -5,8 +5,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store of one node's state machine, across all its incarnations. A process exit leaves the files unchanged. A
- * power loss may revert them to any point since the last slot became durable.
+ * The files in which one node's state machine stores its state. The files outlive each incarnation of the node (the
+ * time from a start to the next stop or crash). A process exit leaves the files unchanged. A power loss may revert the
+ * files to an earlier state, but never to a state before the last slot that was reported as durable.
  */
 final class Store {
 
@@ -45,7 +46,7 @@ final class Store {
         }
     }
 
-    /** Ends the process. Any later changes that its state machine makes to the files are lost. */
+    /** Ends the process. If the process's state machine changes the files afterwards, those changes are lost. */
     void end(boolean powerLost, SplittableRandom random) {
         if (hasEnded || files == null) {
             return;
@@ -54,7 +55,7 @@ final class Store {
         left = files;
         boolean isOlder = powerLost && earlier != null && earlierDurable >= facts.durable() && random.nextBoolean();
         files = isOlder ? earlier : places.copy(files);
-        if (powerLost) { // no older state can reappear after this
+        if (powerLost) { // after a power loss, no older state can reappear
             places.delete(isOlder ? null : earlier);
             earlier = null;
         }

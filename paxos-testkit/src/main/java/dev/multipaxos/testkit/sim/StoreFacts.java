@@ -12,12 +12,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the required content of one node's state machine store, across all incarnations: the library's entries as of
- * each slot to which a crash may revert the store.
+ * Tracks what the store of one node's state machine must contain, across restarts of the node. Besides its own state,
+ * the state machine stores entries on behalf of the library. A crash may revert the store to an earlier slot, so this
+ * class keeps the expected entries for each slot to which the store may revert.
  */
 final class StoreFacts {
 
-    /** A slot's changes to the entries, or a snapshot, which replaces them all. */
+    /**
+     * A change to the library's entries. It comes either from a slot or from a snapshot. A snapshot replaces all
+     * entries.
+     */
     private record Change(boolean replacesAll, List<Entry> entries) {
         void applyTo(Map<Bytes, Bytes> held) {
             if (replacesAll) {
@@ -62,7 +66,7 @@ final class StoreFacts {
     /** Records the slot that the state machine reports as durable. Returns the violation, or null if there is none. */
     @Nullable
     String recordDurable(long slot) {
-        if (slot <= durable) { // it may under-report, for example just after opening
+        if (slot <= durable) { // the state machine may report too low a slot, for example just after opening
             return null;
         } else if (slot > executed()) {
             return "`durableSlot` returned " + slot + ", but the last slot that the store was given is " + executed();
@@ -74,7 +78,7 @@ final class StoreFacts {
         return null;
     }
 
-    /** Checks a store that the next incarnation opened. Returns the violation, or null if there is none. */
+    /** Checks a store that the node has opened at a start. Returns the violation, or null if there is none. */
     @Nullable
     String opens(long returned, List<Entry> found) {
         long slot = returned == DurableStateMachine.LOST ? 0 : returned;
@@ -130,7 +134,7 @@ final class StoreFacts {
     }
 
     /**
-     * {@return whether the state machine reports a new store as lost, which allows the simulation to delete the store}
+     * {@return whether the state machine reports a new store as lost; only then may the simulation delete the store}
      */
     boolean mayBeLost() {
         return reportsLost;

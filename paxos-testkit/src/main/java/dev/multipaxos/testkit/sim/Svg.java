@@ -9,7 +9,7 @@ final class Svg {
 
     private final StringBuilder shapes = new StringBuilder();
 
-    /** Appends a line, with a decimal point in every locale. */
+    /** Appends a line of SVG text. Numbers are formatted with a decimal point, regardless of the default locale. */
     private Svg add(String format, Object... arguments) {
         shapes.append(String.format(Locale.ROOT, format, arguments)).append('\n');
         return this;
@@ -61,13 +61,13 @@ final class Svg {
                 kind, anchor, x, y, escape(words));
     }
 
-    /** Puts other shapes on top of these. */
+    /** Draws the given shapes on top of the shapes that this object already holds. */
     Svg with(Svg others) {
         shapes.append(others.shapes);
         return this;
     }
 
-    /** Escapes XML's special characters and replaces those that XML forbids. */
+    /** Escapes XML's special characters and replaces the characters that XML forbids. */
     static String escape(String words) {
         return words.replace("&", "&amp;")
                 .replace("<", "&lt;")

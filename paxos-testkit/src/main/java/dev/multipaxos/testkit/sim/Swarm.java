@@ -29,15 +29,17 @@ import java.util.stream.IntStream;
  * @param segmentBytes the size of a journal segment
  * @param limits the limits of a node
  * @param theme the scenario that the run focuses on
- * @param retention the snapshot and retention policy; the transfer rate refers to an accelerated clock
- * @param scrubMicros the time between two scrubber rounds, or 0 to disable the scrubber
+ * @param retention the policy for snapshots and log retention. Its transfer rate is measured on the accelerated clock
+ *     that snapshot transfers use.
+ * @param scrubMicros the time between two rounds of the scrubber (the background check of the disk), or 0 to disable
+ *     the scrubber
  * @param snapshotPaddingBytes the padding added to a snapshot
  * @param sessions the rules of the session table
  * @param remoteClients the number of clients that are not members
  * @param paddingBytesMax the maximum padding added to a command
  * @param proposalMicros the mean time between two commands
  * @param delayMicros the maximum message delay without faults
- * @param chaosMicros the mean time between two point-in-time faults
+ * @param chaosMicros the mean time between two injections of faults that occur at a point in time, such as a crash
  * @param probability the probability of each per-message fault
  * @param faults the enabled faults
  * @param without the faults that were chosen but are suppressed; they still consume the same random numbers
@@ -69,17 +71,17 @@ record Swarm(
 
     static final int TICK_MICROS = 1_000;
 
-    /** The upper bound of the seeds that are recorded as finding a planted bug. */
+    /** Tests record the seeds that find a deliberately injected bug. No recorded seed is higher than this value. */
     private static final long RECORDED_MAX = 1_000_000;
 
     private static final int PAGE_BYTES = 4_096;
     private static final int OVERHEAD_BYTES = 64; // per command, in addition to the workload's bytes
     private static final int FRAME_OVERHEAD_BYTES = 256;
-    private static final int VOTERS_SPARE_TWO = 3; // a larger cluster can spare two voters
+    private static final int VOTERS_SPARE_TWO = 3; // a cluster with more voters than this can spare two of them
     private static final int FRAME_BYTES_MAX = 1 << 20;
     /**
-     * Faults that need a fixed membership, because a node that loses its disk is not replaced and the simulation counts
-     * the remaining nodes.
+     * Faults that are not combined with membership changes. The simulation does not replace a node that loses its disk.
+     * Instead it counts the remaining nodes, and that count assumes a fixed membership.
      */
     private static final Set<Fault> NEED_FIXED_MEMBERS = EnumSet.of(
             Fault.UPGRADES,
@@ -134,7 +136,8 @@ record Swarm(
             drawn.add(random.nextBoolean() ? Fault.LOSS : WITH_DUELS.get(random.nextInt(WITH_DUELS.size())));
         }
         if (size > VOTERS_SPARE_TWO && random.nextInt(8) == 0 && config.faults().contains(Fault.LATE_VOTER)) {
-            drawn.add(Fault.LATE_VOTER); // otherwise rarely chosen where it has an effect
+            // otherwise this fault would rarely be chosen in a cluster large enough for it to have an effect
+            drawn.add(Fault.LATE_VOTER);
         }
         drawn.addAll(theme.faults(random, config.faults()));
         double leaseElections = duels ? 0 : leaseElections(seed); // a lease would prevent the repeated leader changes
@@ -190,7 +193,7 @@ record Swarm(
                 quorums,
                 withLeases(parameters, leaseElections, happening.contains(Fault.DRIFT))
                         .withElectionGrowthMax(electionGrowthMax(seed)),
-                // A start scans every segment, so avoid one segment per command.
+                // A starting node scans every segment, so make a segment large enough for several commands.
                 PAGE_BYTES * (pages + largestBytes / 250),
                 limits(
                         random,
@@ -217,8 +220,9 @@ record Swarm(
     }
 
     /**
-     * {@return the limit on cached results} It is usually low enough to evict sessions, but allows one result per
-     * client. It uses a separate generator, so the seed's other choices stay unchanged.
+     * {@return the limit on cached results} The limit is usually low enough to cause the eviction of sessions, but it
+     * allows one result per client. This method uses a separate random generator, so the seed's other choices stay
+     * unchanged.
      */
     private static long answerBytesMax(long seed, int clients) {
         SplittableRandom random = new SplittableRandom(~seed);
@@ -246,36 +250,41 @@ record Swarm(
     }
 
     /**
-     * Decides whether the run has leadership transfers. Uses a separate random generator, and is false for seeds up to
-     * {@link #RECORDED_MAX} so that the recorded seeds still work.
+     * Decides whether the run has leadership transfers. Uses a separate random generator. The result is always false
+     * for seeds from 0 to {@link #RECORDED_MAX}, so that the recorded seeds still find their bugs.
      */
     private static boolean hasHandOvers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 36)).nextInt(4) == 0;
     }
 
-    /** Decides whether the run has foreign state, in the same way as {@link #hasHandOvers}. */
+    /**
+     * Decides whether the run is exposed to the state of another cluster. The decision is made in the same way as
+     * {@link #hasHandOvers}.
+     */
     private static boolean hasForeignState(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 47)).nextInt(4) == 0;
     }
 
-    /** Decides whether the run has membership changes, in the same way as {@link #hasHandOvers}. */
+    /**
+     * Decides whether the run has membership changes. The decision is made in the same way as {@link #hasHandOvers}.
+     */
     private static boolean hasNewMembers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 11)).nextInt(8) == 0;
     }
 
-    /** Decides whether the run has a witness member, in the same way as {@link #hasHandOvers}. */
+    /** Decides whether the run has a witness member. The decision is made in the same way as {@link #hasHandOvers}. */
     private static boolean hasWitness(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 23)).nextInt(8) == 0;
     }
 
-    /** Decides whether the run has zones, in the same way as {@link #hasHandOvers}. */
+    /** Decides whether the run has zones. The decision is made in the same way as {@link #hasHandOvers}. */
     private static boolean hasZones(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 17)).nextInt(8) == 0;
     }
 
     /**
-     * {@return the interval, in log time, at which members compare their states, or 0 for never} Chosen like {@link
-     * #hasHandOvers}.
+     * {@return the interval, in log time, at which members compare their states, or 0 for never} Whether they compare
+     * is decided in the same way as {@link #hasHandOvers}.
      */
     long intervalMillis() {
         return intervalMillis(parameters.jitterSeed());
@@ -288,7 +297,7 @@ record Swarm(
 
     /**
      * {@return the node's zone, or an empty string if there are no zones} The first three nodes are in different zones,
-     * so any one node may fail.
+     * so the cluster tolerates the failure of any one node.
      */
     String zone(int node) {
         if (!drew(Fault.ZONES)) {
@@ -326,13 +335,15 @@ record Swarm(
         return quorums.voters() + newcomers;
     }
 
-    /** {@return the maximum time for all nodes to receive a snapshot from one node, including retransmissions} */
+    /** {@return the maximum time that one node needs to send a snapshot to all nodes, including retransmissions} */
     long transferMicros() {
         long bytes = 4L * nodes() * (snapshotPaddingBytes + PAGE_BYTES);
         return bytes * 1_000_000 / (retention.transferBytesPerSecond() * theme.transferSpeedUp());
     }
 
-    /** {@return whether a node starts this incarnation with the next application version} */
+    /**
+     * {@return whether the node is upgraded to the next application version at the start that {@code life} identifies}
+     */
     boolean isUpgraded(int node, int life) {
         long drawn = Long.rotateLeft(parameters.jitterSeed(), 52) ^ (long) node << 32 ^ life;
         return has(Fault.UPGRADES) && new SplittableRandom(drawn).nextInt(3) == 0;
@@ -372,8 +383,9 @@ record Swarm(
     }
 
     /**
-     * Adds leases. A lease may be longer than the election timeout, which {@code Timing} does not allow, so that the
-     * lease alone prevents other elections. The safety margin covers the clock drift of {@link #clockRate}.
+     * Adds leases. In the simulation, a lease may be longer than the election timeout, although {@code Timing} does not
+     * allow this. With such a long lease, only the lease itself prevents other nodes from being elected. The safety
+     * margin covers the clock drift of {@link #clockRate}.
      */
     private static Parameters withLeases(Parameters parameters, double elections, boolean drift) {
         long nanos = (long) (elections * parameters.electionTicks() * TICK_MICROS * 1_000);
@@ -382,8 +394,8 @@ record Swarm(
 
     private static Limits limits(
             SplittableRandom random, int alpha, int chunkBytes, int batchBytesMax, int valueBytesMax) {
-        // The node's validation requires that client frames, and at least the members' frames, can hold the largest
-        // value.
+        // A node validates its limits. The frames that it exchanges with clients and with members must be able to hold
+        // the largest value.
         int largestFrame = chunkBytes + Math.max(batchBytesMax, valueBytesMax) + FRAME_OVERHEAD_BYTES;
         boolean tight = random.nextInt(4) == 0;
         return Limits.defaults()
@@ -418,7 +430,10 @@ record Swarm(
                 .withLease(Duration.ofNanos(parameters.leaseNanos()));
     }
 
-    /** {@return whether some reads are leaderless or have bounded staleness} Chosen like {@link #hasHandOvers}. */
+    /**
+     * {@return whether some reads are leaderless or have bounded staleness} The decision is made in the same way as
+     * {@link #hasHandOvers}.
+     */
     boolean readsAnywhere() {
         long seed = parameters.jitterSeed();
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 29)).nextInt(4) == 0;
@@ -454,7 +469,7 @@ record Swarm(
                         .toList());
     }
 
-    /** {@return the number of running nodes that guarantees every quorum} */
+    /** {@return the smallest number n such that any n running nodes form both a phase-1 and a phase-2 quorum} */
     int needed() {
         if (!drew(Fault.ZONES)) {
             return Math.max(quorums.phase1(), quorums.phase2());

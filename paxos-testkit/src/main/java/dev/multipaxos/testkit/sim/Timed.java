@@ -11,7 +11,8 @@ import java.util.function.LongPredicate;
  * @param slot the value of {@code StateMachine.Context.slot}
  * @param logTime the value of {@code StateMachine.Context.logTime}
  * @param session the value of {@code StateMachine.Context.session}
- * @param ended tests whether the state machines had already been notified of a session's end
+ * @param ended a predicate on session ids. It tests whether the state machines had been notified of the session's end
+ *     before this command was executed.
  * @param <C> the command type
  */
 public record Timed<C>(C command, long slot, Instant logTime, long session, LongPredicate ended) {
@@ -19,7 +20,7 @@ public record Timed<C>(C command, long slot, Instant logTime, long session, Long
     /**
      * Checks whether a session had ended when this command was executed.
      *
-     * @param other a session, for example that of an earlier command
+     * @param other a session, for example the session of an earlier command
      * @return whether the session had ended
      */
     public boolean hasEnded(long other) {

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The last steps of a run, and the nodes' states before the first of them. Not thread-safe. */
+/** The last steps of a run, and the state that each node was in before those steps. Not thread-safe. */
 final class Trace {
 
     /** The state of a node. */

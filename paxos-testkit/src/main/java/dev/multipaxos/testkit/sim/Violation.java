@@ -5,8 +5,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when a safety invariant is violated or a healed cluster makes no progress. The one-line message states how to
- * reproduce the run, the event at which the violation was detected, and the violation.
+ * Thrown when a safety invariant is violated or a healed cluster makes no progress. The message is one line. It
+ * contains the inputs that reproduce the run, the number of the event at which the violation was detected, and a
+ * description of the violation.
  */
 public final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -22,7 +23,8 @@ public final class Violation extends RuntimeException {
      * @param drew a description of the seed's random choices
      * @param nodes the number of nodes
      * @param faults the enabled faults
-     * @param strikes the number of point-in-time faults injected so far
+     * @param strikes the number of fault injections so far, counting only faults that occur at a point in time, such as
+     *     a crash
      * @param asked the number of commands and reads that clients had submitted
      * @param trace the last steps, or null if the run was not traced
      */
@@ -70,11 +72,12 @@ public final class Violation extends RuntimeException {
     public String check() {
         int colon = what.indexOf(':');
         String head = colon < 0 ? what : what.substring(0, colon);
-        boolean exception = head.indexOf('.') > 0; // a class name, which is less specific than the message
+        // the head is an exception's class name, which is less specific than the exception's message
+        boolean exception = head.indexOf('.') > 0;
         return (exception ? what.split("[0-9]", 2)[0] : head).replaceAll("[0-9]+", "#");
     }
 
-    /** {@return the last steps, oldest first, a line each; empty unless the run was traced} */
+    /** {@return the last steps as one line per step, oldest first; the list is empty unless the run was traced} */
     public List<String> trace() {
         Trace trace = scene.trace();
         return trace == null ? List.of() : trace.lines();

@@ -7,14 +7,16 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines the state machine that a simulated cluster replicates and the requests of its clients. All randomness must
- * come from the supplied generator, so that the same seed produces the same commands.
+ * Defines the state machine that a simulated cluster replicates, and the requests that the cluster's clients make. All
+ * randomness must come from the supplied generator, so that the same seed produces the same commands.
  *
  * <p>The simulation checks the state machine's contract and reports a breach as a {@link Violation}:
  *
  * <ul>
- *   <li>every node returns the same result for a command, in every incarnation;
- *   <li>a machine restored from a snapshot behaves like the captured one, even if the snapshot was written later;
+ *   <li>every node returns the same result for a command, even when the node executes the command again after a
+ *       restart;
+ *   <li>a machine restored from a snapshot behaves like the machine from which the snapshot was captured, even if the
+ *       snapshot was written some time after the capture;
  *   <li>{@link StateMachine#query} does not change the state;
  *   <li>no method throws;
  *   <li>the codecs decode their own output.
@@ -27,18 +29,22 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Workload<C, R extends @Nullable Object> {
 
-    /** {@return a fresh state machine, used for each incarnation of each node and for restoring snapshots} */
+    /**
+     * {@return a fresh state machine; the simulation requests one each time a node starts, and also to restore a
+     * snapshot into}
+     */
     StateMachine<C, R> stateMachine();
 
     /**
-     * Creates a state machine that may have its own store. If it is a {@link dev.multipaxos.DurableStateMachine}, the
-     * node runs it as one. The simulation then kills the process and cuts the power, even in the middle of a slot or an
-     * {@code install}. It occasionally deletes the whole store if {@code open} returns {@code LOST} for a new store. An
-     * {@link AutoCloseable} machine is closed when its incarnation ends.
+     * Creates a state machine that may have its own store. If the result is a {@link
+     * dev.multipaxos.DurableStateMachine}, the node treats it as durable. The simulation then kills the process and
+     * cuts the power, even in the middle of a slot or an {@code install}. If the machine's {@code open} method returns
+     * {@code LOST} for a new store, the simulation also occasionally deletes the whole store. An {@link AutoCloseable}
+     * machine is closed when its node stops or crashes.
      *
      * @param place the owning node, and the directory for state that must survive a restart
-     * @return the state machine; by default the result of {@link #stateMachine()}. If this method is overridden, the
-     *     other is never called
+     * @return the state machine; by default the result of {@link #stateMachine()}. If you override this method, the
+     *     simulation never calls {@link #stateMachine()}.
      */
     default StateMachine<C, R> stateMachine(Place place) {
         return stateMachine();
@@ -70,7 +76,8 @@ public interface Workload<C, R extends @Nullable Object> {
 
     /**
      * Returns the sequential specification: the results that a single copy would give to one client at a time. The
-     * clients' complete history is checked against it. A query must leave its state unchanged.
+     * clients' complete history is checked against the specification. A query must leave the specification's state
+     * unchanged.
      *
      * @return the specification, or null (the default) to skip this check
      */
@@ -79,9 +86,9 @@ public interface Workload<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns a specification like {@link #specification} for results that depend on log time or on the command's
-     * session, such as a lock that expires. Timers need not be specified, because each step knows the time. The history
-     * is checked in log order.
+     * Returns a specification whose results may depend on log time or on the command's session. Use it instead of
+     * {@link #specification} for an object such as a lock that expires. The specification need not model timers,
+     * because each command arrives with its log time. The history is checked in log order.
      *
      * @return the specification, or null (the default) if there is none
      */
@@ -91,11 +98,12 @@ public interface Workload<C, R extends @Nullable Object> {
 
     /**
      * Returns whether equal states produce byte-identical snapshots. If so, the simulation compares the whole state in
-     * addition to the results: between nodes, before and after a query, and between a state machine and one restored
-     * from its snapshot. A map written in key order is canonical, while one written in hash order is not.
+     * addition to the results. It compares the states of different nodes, the states before and after a query, and the
+     * states of an original machine and a machine restored from its snapshot. For example, a snapshot that writes a map
+     * in key order is canonical, but a snapshot that writes the map in hash order is not.
      *
-     * <p>Snapshots are then taken very often, after every slot if they are small, so keep the simulated state to a few
-     * kilobytes.
+     * <p>If snapshots are canonical, the simulation takes them very often. Small snapshots are taken after every slot.
+     * Keep the simulated state to a few kilobytes for that reason.
      *
      * @return whether snapshots are canonical; false by default, in which case only results are compared
      */

@@ -11,8 +11,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates clients of an object that executes one command at a time and is therefore linearizable. It records the
- * history that the clients see and the order of execution. The seed determines the entire run.
+ * Simulates clients of an object that executes one command at a time and is therefore linearizable. This class records
+ * the history that the clients see, and the order in which the object executes the commands. The seed determines the
+ * entire run.
  */
 final class AtomicRun<S, C, R> {
 

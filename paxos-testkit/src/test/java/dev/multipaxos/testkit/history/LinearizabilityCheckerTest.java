@@ -20,8 +20,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests planted anomalies, each next to a similar history that is linearizable. The arguments of an operation are:
- * client, invocation time, return time, command, response.
+ * Tests hand-written histories that contain anomalies, alongside similar histories that are linearizable. The arguments
+ * of an operation are: client, invocation time, return time, command, response.
  */
 class LinearizabilityCheckerTest {
 
@@ -298,7 +298,7 @@ class LinearizabilityCheckerTest {
     }
 
     /**
-     * Builds a hard history: each order of the overlapping calls gives a different queue, and none explains the
+     * Builds a hard history: each order of the overlapping calls gives a different queue, and no order explains the
      * response.
      */
     private static HistoryBuilder<Integer, Integer> hard(int calls) {

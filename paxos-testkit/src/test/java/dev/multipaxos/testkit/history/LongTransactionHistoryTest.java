@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests histories so long that recursion would overflow the stack and an edge per pair would exhaust the heap. */
+/**
+ * Tests very long histories. At this length, a recursive checker would overflow the stack, and a graph with one edge
+ * for each pair of transactions would exhaust the heap.
+ */
 class LongTransactionHistoryTest {
 
     private static final int LENGTH = 50_000;

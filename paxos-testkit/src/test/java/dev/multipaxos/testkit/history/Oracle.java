@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A brute-force check of the definition of linearizability, for very small histories. It tries every order of every
- * subset of the operations.
+ * Checks very small histories by brute force, directly from the definition of linearizability. It tries every order of
+ * every subset of the operations.
  */
 final class Oracle {
 
@@ -19,8 +19,8 @@ final class Oracle {
     }
 
     /**
-     * {@return whether a history is linearizable if the excused operations may be omitted and their responses are
-     * ignored}
+     * {@return whether a history is linearizable, given that the operations in {@code excused} may be omitted and that
+     * their responses are ignored}
      */
     static <S, C, R> boolean isLinearizable(
             Specification<S, C, R> specification, History<C, R> history, List<Operation<C, R>> excused) {

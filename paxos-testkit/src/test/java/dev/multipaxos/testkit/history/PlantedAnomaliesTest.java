@@ -16,9 +16,9 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests histories like those of database tests: clients share a register, some calls time out, and writes are
- * acknowledged without a result. One read is changed to return a value that had been overwritten before the read was
- * invoked. The seed determines the entire history.
+ * Tests histories that resemble the histories recorded in database tests: clients share a register, some calls time
+ * out, and writes are acknowledged without a result. One read is changed to return a value that had been overwritten
+ * before the read was invoked. The seed determines the entire history.
  */
 class PlantedAnomaliesTest {
 

@@ -20,7 +20,10 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests both checkers on random histories, against known results and against the {@link Oracle}. */
+/**
+ * Tests the {@link LinearizabilityChecker} and the {@link WitnessChecker} on random histories. The verdicts are
+ * compared with known results and with the verdicts of the {@link Oracle}.
+ */
 class RandomHistoriesTest {
 
     private static final int SMALL_HISTORIES = 4_000;
@@ -211,8 +214,10 @@ class RandomHistoriesTest {
     }
 
     /**
-     * Checks that the counterexample is minimal: no order explains the blamed operations even if all others are
-     * excused, but some order does if any blamed operation is excused too.
+     * Checks that the counterexample is minimal. The operations in the counterexample are called blamed. An operation
+     * is excused if it may be omitted and its response is ignored. No order may explain the blamed operations, even if
+     * all other operations are excused. If any one blamed operation is excused too, some order must explain the
+     * remaining blamed operations.
      */
     private static <S, C, R> void assertBlamesTheFewest(
             Specification<S, C, R> specification, History<C, R> history, Verdict<C, R> verdict, String description) {

@@ -17,7 +17,10 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Compares the transaction checker with {@link SerialOrders} on small histories of a database with random faults. */
+/**
+ * Compares the transaction checker with {@link SerialOrders}. The inputs are small histories from a simulated database
+ * that has random faults.
+ */
 class RandomTransactionsTest {
 
     private static final int HISTORIES = Integer.getInteger("histories", 700);

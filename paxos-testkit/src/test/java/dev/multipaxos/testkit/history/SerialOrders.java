@@ -10,8 +10,8 @@ import java.util.Objects;
 import java.util.function.BiPredicate;
 
 /**
- * A brute-force check of the definition of serializability, which tries every order of every subset of the
- * transactions. It shares no code with the checker.
+ * Checks histories by brute force, directly from the definition of serializability. This class tries every order of
+ * every subset of the transactions. It shares no code with the {@link TransactionChecker}.
  */
 final class SerialOrders {
 
@@ -70,7 +70,7 @@ final class SerialOrders {
     }
 
     /**
-     * Applies a step to a state, in which a register is a list of at most one value.
+     * Applies a step to a state. The state represents a register as a list of at most one value.
      *
      * @return false if the step is a read that does not match the state
      */

@@ -20,7 +20,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests each anomaly next to a similar history that is serializable, and the inputs that the checker rejects. */
+/**
+ * Tests each anomaly together with a similar history that is serializable. Also tests the invalid inputs that the
+ * checker rejects.
+ */
 class TransactionCheckerTest {
 
     @Test

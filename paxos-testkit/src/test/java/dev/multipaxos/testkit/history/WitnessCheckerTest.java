@@ -15,8 +15,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests planted anomalies. The arguments of an operation are: client, invocation time, return time, command, response.
- * The arguments of a log entry are: id, slot, index, time.
+ * Tests hand-written histories and logs that contain anomalies. The arguments of an operation are: client, invocation
+ * time, return time, command, response. The arguments of a log entry are: id, slot, index, time.
  */
 class WitnessCheckerTest {
 

@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.SplittableRandom;
 
-/** A workload in which clients add numbers to a sum. The superstitious variant throws on one number. */
+/**
+ * A workload in which clients add numbers to a sum. If {@code isSuperstitious} is true, the state machine throws an
+ * exception when it receives one particular number.
+ */
 record Sums(boolean isSuperstitious) implements Workload<Long, Long> {
 
     /** The number on which the superstitious variant throws. */

@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates ledgers that each have one bug, and checks that the failure message names the problem, the slot and the
- * node.
+ * Simulates ledgers that each have one bug, and checks that the failure message identifies the problem, the slot and
+ * the node.
  */
 class BrokenLedgersTest {
 

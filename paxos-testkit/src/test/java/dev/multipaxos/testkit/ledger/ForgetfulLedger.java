@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The bug of the tutorial: the number of the last booking is not in the snapshot. */
+/** A ledger with the bug that the tutorial describes: its snapshot omits the number of the last booking. */
 class ForgetfulLedger extends Ledger {
 
     @Override

@@ -12,8 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that a query that throws once fails the simulation. The node returns the exception to the caller, but the run
- * must fail even if that caller is down or unreachable by then.
+ * Tests that a single exception from a query makes the simulation fail. The node returns the exception to the caller,
+ * but the run must fail even if that caller is down or unreachable by then.
  */
 class FailingQueryTest {
 

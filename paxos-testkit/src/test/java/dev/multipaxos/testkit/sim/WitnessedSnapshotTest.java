@@ -18,7 +18,10 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests the invariants for a snapshot that the journal refers to, and their exceptions for a corrupt disk. */
+/**
+ * Tests the invariants that apply when the journal refers to a snapshot. Also tests the cases in which those invariants
+ * are relaxed because the disk is corrupt.
+ */
 class WitnessedSnapshotTest {
     private static final int GROUP = 1;
     private static final long SLOT = 5;
@@ -35,7 +38,8 @@ class WitnessedSnapshotTest {
             new Load<>(new Registers(), 0, new SplittableRandom(1), () -> 0),
             new Observer(3));
     private final SplittableRandom ids = new SplittableRandom(2);
-    private @Nullable SnapshotStore uncheckedSnapshots; // The unchecked snapshot store of the last start.
+    // The snapshot store that the last start opened, without the checking wrapper.
+    private @Nullable SnapshotStore uncheckedSnapshots;
 
     @Test
     void recording_an_installed_snapshot_before_it_is_durable_is_a_violation() throws StorageException {
@@ -49,8 +53,8 @@ class WitnessedSnapshotTest {
     }
 
     /**
-     * The power fails during the fsync, so the record may survive unacknowledged. The snapshot is lost, because the
-     * disk dropped a write.
+     * The power fails during the fsync, so the install record may survive although its fsync never completed. The
+     * snapshot is lost, because the disk dropped a write.
      */
     @Test
     void an_install_record_that_survives_without_its_snapshot_is_allowed_if_the_disk_lost_the_snapshot()
@@ -80,7 +84,7 @@ class WitnessedSnapshotTest {
         restarted.replay(NOTHING);
 
         if (facts.keptUnsynced() > 0) {
-            appendInstalled(restarted); // The record is appended again, as before a truncation.
+            appendInstalled(restarted); // Append the record again, as a node does before it trims its journal.
         } else {
             assertThatThrownBy(() -> appendInstalled(restarted)).hasMessageStartingWith("durable before sent");
         }

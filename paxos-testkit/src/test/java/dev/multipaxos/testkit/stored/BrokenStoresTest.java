@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the simulation detects and names each way in which a durable state machine can break its contract. */
+/**
+ * Tests each way in which a durable state machine can break its contract. The simulation must detect the bug, and the
+ * failure message must describe it.
+ */
 class BrokenStoresTest {
 
     private static final int SEEDS = 50;
@@ -32,7 +35,9 @@ class BrokenStoresTest {
         throw new AssertionError("none of " + SEEDS + " seeds caught it");
     }
 
-    /** Drops the library's entries. Its counts are correct, but a retried command is executed twice. */
+    /**
+     * Drops the library's entries. This state machine's counts are correct, but a retried command is executed twice.
+     */
     private static class Forgetful extends Tally {
         Forgetful(Place place) {
             super(place.directory(), 1, 1);
@@ -88,7 +93,7 @@ class BrokenStoresTest {
                         + "`open` returned (\\d+|LOST), but `durableSlot` had reported slot \\d+ as durable: .*");
     }
 
-    /** Merges an installed snapshot into its old counts instead of replacing them. */
+    /** Adds the counts from an installed snapshot to the old counts, instead of replacing the old counts. */
     private static class Cumulative extends Tally {
         Cumulative(Place place) {
             super(place.directory(), 1, 1);
@@ -115,7 +120,7 @@ class BrokenStoresTest {
                         + " and then installed the snapshot produces a different snapshot: .*");
     }
 
-    /** Keeps the library's old entries in addition to those of an installed snapshot. */
+    /** Keeps the library's old entries in addition to the entries of an installed snapshot. */
     private static class Hoarding extends Tally {
         Hoarding(Place place) {
             super(place.directory(), 1, 1);

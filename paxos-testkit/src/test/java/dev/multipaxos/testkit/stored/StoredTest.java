@@ -41,7 +41,7 @@ class StoredTest {
         cluster.run(workload(true));
     }
 
-    /** Records which nodes have had a store, and counts those that later find it missing. */
+    /** Records which nodes have had a store, and counts how often such a node later finds its store missing. */
     private static final class Losses {
         private final Set<Integer> owners = new HashSet<>();
         private int lost;

@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the occurrences of each number, in a file that each transaction rewrites. It reports transactions as durable
- * only periodically, like a database that fsyncs several transactions together.
+ * Counts the occurrences of each number. The counts are stored in one file, which each transaction rewrites. This state
+ * machine reports transactions as durable only periodically, like a database that fsyncs several transactions together.
  */
 class Tally implements DurableStateMachine<Integer, Long>, AutoCloseable {
 

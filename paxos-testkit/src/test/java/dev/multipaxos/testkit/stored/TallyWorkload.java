@@ -9,7 +9,10 @@ import dev.multipaxos.testkit.sim.Workload;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 
-/** A workload that counts a few numbers in stores that survive restarts of their nodes. */
+/**
+ * A workload that counts the occurrences of a few numbers. Each node keeps the counts in a store that survives a
+ * restart.
+ */
 record TallyWorkload(Function<Place, Tally> machines, boolean snapshotsAreCanonical)
         implements Workload<Integer, Long> {
 

@@ -26,16 +26,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * A client that calls the groups of {@link PaxosHost}s by name, from a process that is not a host. It uses one thread
- * and one connection per host, however many groups it calls, and follows groups that change their leader or move.
+ * A client for the groups that run on {@link PaxosHost}s. It is used in a process that is not a host, and it addresses
+ * each group by name. However many groups it calls, the client uses a single thread, and one connection to each host.
+ * It finds a group again when the group changes its leader or moves to other hosts.
  *
- * <p><b>Sessions.</b> Commands are numbered within a session of their group, so each is executed at most once, however
- * often it is retried. A session lapses after 20 s without a command so that the group can become idle, and the next
- * command opens a new one. If the state machine implements {@code sessionEnded}, the session is kept alive until the
- * client is closed.
+ * <p><b>Sessions.</b> The client opens a session with each group and numbers the commands within that session. Each
+ * command is therefore executed at most once, however often it is retried. After 20 s without a command, the client
+ * abandons the session, so that the group can become idle. The next command opens a new session. If the state machine
+ * implements {@code sessionEnded}, the session is kept alive until the client is closed.
  *
  * <p><b>Threads.</b> All methods may be called from any thread, and only {@link #close} blocks. Futures complete like
- * those of a {@link PaxosClient}: chained stages must be fast, or use the {@code Async} variants.
+ * those of a {@link PaxosClient}: a stage that is chained to a future must be fast, or must be chained with one of the
+ * {@code Async} methods.
  *
  * <p><b>Failures</b> are those of a {@link PaxosClient}, plus three that are reported before the deadline: {@link
  * PaxosException.NotHere} if no group has that name, {@link PaxosException.OutcomeUnknown} if the group was removed
@@ -67,7 +69,7 @@ public final class HostClient implements AutoCloseable {
         EventLoops loops = new EventLoops(1, nativeEpoll, "paxos-client", Level.DEBUG);
         Resolver resolver = new Resolver("paxos-client-resolver");
         callbacks = new Callbacks(loops.next(), budget::hasPending, this::expire);
-        // A pending call may be queued again before its first copy is written.
+        // The limit is doubled because a pending call may be queued again before its first copy is written.
         long outboundBytesMax = 2 * bytesMax + settings.frameBytesMax();
         runtime = new HostClientRuntime(settings, loops, callbacks, resolver, outboundBytesMax);
         thread = new ClientThread(settings, loops, resolver, callbacks, runtime, this::handOver, this::failSubmitted);
@@ -80,14 +82,15 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Returns a handle for a group. This sends nothing and holds no resources, so it may be done for each call.
+     * Returns a handle for a group. This method sends nothing and the handle holds no resources, so a new handle may be
+     * created for each call.
      *
      * @param name the group's name
      * @param commands the codec for commands and queries, as in the group's {@link GroupType}
-     * @param answers the codec for results, as in the same type
+     * @param answers the codec for results, as in the group's {@link GroupType}
      * @param <C> the type of commands and queries
      * @param <R> the result type
-     * @return a handle that calls the group that has this name at the time of each call
+     * @return the handle; each call through it goes to whichever group has this name at that time
      * @throws IllegalArgumentException if the name is empty, contains an unpaired surrogate, or is longer than {@link
      *     GroupType#NAME_BYTES_MAX}
      */
@@ -122,7 +125,7 @@ public final class HostClient implements AutoCloseable {
 
     /**
      * Closes the client like {@link PaxosClient#close}: fails the pending calls, spends up to half a second closing the
-     * sessions, closes the connections and joins all threads. Further calls have no effect.
+     * sessions, closes the connections and joins all threads. Calling this method again has no effect.
      */
     @Override
     public void close() {
@@ -194,8 +197,8 @@ public final class HostClient implements AutoCloseable {
          * @param consistency the required consistency
          * @param query the argument of {@code StateMachine.query}; it may run more than once
          * @param deadline how long to wait for the result
-         * @return the query's result, {@link PaxosException.QueryFailed} if the state machine or the authorizer rejects
-         *     it, or one of the failures listed at {@link HostClient}
+         * @return the query's result. The future fails with {@link PaxosException.QueryFailed} if the state machine or
+         *     the authorizer rejects the query. The other failures are listed at {@link HostClient}
          * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the
          *     deadline is not positive
          */
@@ -214,13 +217,14 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Runs a query with {@link Consistency#LOCAL} on the group's host that responds fastest to this client. No
-         * leader is needed. If that host disconnects, stops responding or no longer runs the group, the query goes to
-         * another host. A result may therefore be older than the previous result and than this client's own commands.
+         * Runs a query with {@link Consistency#LOCAL} on the nearest host. Among the hosts that run the group, this is
+         * the host that responds fastest to this client. No leader is needed. If that host disconnects, stops
+         * responding or no longer runs the group, the query goes to another host. A result may therefore be older than
+         * the previous result, and may not reflect this client's own commands.
          *
          * @param query the argument of {@code StateMachine.query}; it may run more than once
          * @param deadline how long to wait for the result
-         * @return the same as {@link #read(Consistency, Object, Duration)}
+         * @return the query's result, or one of the failures listed at {@link #read(Consistency, Object, Duration)}
          * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the
          *     deadline is not positive
          */
@@ -228,7 +232,8 @@ public final class HostClient implements AutoCloseable {
             return submit(ReadTerms.of(Consistency.LOCAL.name(), 0, 0), true, query, deadline);
         }
 
-        @SuppressWarnings("unchecked") // A call decodes its own result, so the loop need not know the type.
+        // A call decodes its own result, so the event loop need not know the result type.
+        @SuppressWarnings("unchecked")
         private CompletableFuture<R> submit(@Nullable ReadTerms terms, boolean isNear, C command, Duration deadline) {
             if (deadline.isNegative() || deadline.isZero()) {
                 throw new IllegalArgumentException("the deadline " + deadline + " must be positive");
@@ -296,7 +301,8 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Sets the timeout for connecting, which applies again to the handshake. The default is 2 s.
+         * Sets the timeout for connecting. The handshake that follows has a separate timeout of the same length. The
+         * default is 2 s.
          *
          * @param connectDeadline the timeout
          * @return this
@@ -307,7 +313,7 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Limits the pending calls, over all groups together. The default is 4,096 calls and 16 MiB. A call that
+         * Limits the pending calls, counted across all groups. The default is 4,096 calls and 16 MiB. A call that
          * exceeds a limit fails immediately.
          *
          * @param calls the maximum number of pending calls
@@ -366,9 +372,10 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Sets the time without a command after which a session lapses or is renewed. The default is 20 s. With a
-         * shorter time, a client that calls many groups once each releases them sooner, but sessions are opened and
-         * renewed more often.
+         * Sets how long a session may go without a command. After this time the client abandons the session, or renews
+         * it if the state machine implements {@code sessionEnded}. The default is 20 s. A shorter time suits a client
+         * that calls many groups only once, because the client drops its state for each group sooner. However, sessions
+         * are then opened and renewed more often.
          *
          * @param sessionIdle the time, from 1 ms to 20 s
          * @return this

@@ -12,8 +12,8 @@ import java.util.TreeSet;
  * @param members the member ids in ascending order
  * @param addresses the members' {@code host:port} addresses by id; members whose address is unknown are omitted
  * @param leader the id of the leader, or 0 if none is known
- * @param settled whether the last membership change is complete, so that removed members are no longer needed. Also
- *     false if the member knows no leader and may therefore have missed a change
+ * @param settled whether the last membership change is complete, so that removed members are no longer needed. The
+ *     value is also false if the reporting member knows no leader and may therefore have missed a change
  */
 public record MemberList(Set<Integer> members, Map<Integer, String> addresses, int leader, boolean settled) {
     /** Makes unmodifiable copies of the set and the map, in ascending order. */

@@ -9,31 +9,33 @@ import java.util.List;
  * The settings of a {@link NettyTransport}. Start with {@link #defaults} and change settings with the {@code with}
  * methods, which reject invalid values.
  *
- * @param handshakeDeadline the timeout for connecting, and again for the handshake; 5 s by default. If it is too short,
- *     connections over slow networks never succeed. A longer one lets silent, unauthenticated peers hold a socket
- *     longer
+ * @param handshakeDeadline the timeout for connecting; 5 s by default. The handshake has a separate timeout of the same
+ *     length. If the timeout is too short, connections over slow networks never succeed. A longer timeout lets silent,
+ *     unauthenticated peers hold a socket longer
  * @param pingInterval the interval at which the connecting side sends pings; 5 s by default. A connection that receives
  *     nothing for three intervals is closed. Use about the same value on all nodes and clients. With a shorter
- *     interval, a long process pause closes connections. With a longer one, half-open connections survive longer
- * @param peerOutboundBytesMax the maximum number of bytes queued on one connection to a node; 16 MiB by default, and at
- *     least the maximum frame size. Further frames are dropped. With a lower limit, bursts are lost and retransmitted.
- *     A higher one uses more memory for a stalled peer
- * @param clientOutboundBytesMax the maximum number of bytes queued for one client; 8 MiB by default, and at least the
- *     maximum frame size. A client that exceeds it is disconnected. A higher limit uses more memory for each stalled
- *     client
+ *     interval, a long process pause closes connections. With a longer interval, half-open connections survive longer
+ * @param peerOutboundBytesMax the maximum number of bytes queued on one connection to a node; 16 MiB by default. The
+ *     limit must be at least the maximum frame size. Frames that do not fit into the queue are dropped. With a lower
+ *     limit, bursts are lost and retransmitted. A higher limit uses more memory for a stalled peer
+ * @param clientOutboundBytesMax the maximum number of bytes queued for one client; 8 MiB by default. The limit must be
+ *     at least the maximum frame size. A client whose queue exceeds the limit is disconnected. A higher limit uses more
+ *     memory for each stalled client
  * @param clientConnectionsMax the maximum number of connected clients; 1,024 by default. Further clients are refused
  *     with an explanation. A higher limit uses more memory and sockets
- * @param reconnectMin the initial backoff before reconnecting to a node; 20 ms by default. A shorter one causes more
- *     connection attempts to an offline node
- * @param reconnectMax the maximum backoff, up to which the delay doubles; 2 s by default. Each delay is chosen at
- *     random between half and all of the current backoff. With a longer one, a returning node is found later
- * @param bulkIdle the idle time after which the connection for bulk data, or for long frames, is closed; 10 s by
- *     default. A shorter time causes more reconnects. A longer one keeps an extra socket open for each node
- * @param eventLoopThreads the number of threads that serve the connections; 1 by default. More threads let many clients
- *     use more processors, but more messages are passed between threads
- * @param sharesThread whether the node's event loop runs on the first of these threads; true by default, which saves
- *     two thread hand-offs for each message and each response. If false, the loop has its own thread, so an application
- *     callback that blocks the loop does not block the connections
+ * @param reconnectMin the initial backoff before reconnecting to a node; 20 ms by default. A shorter backoff causes
+ *     more connection attempts to an offline node
+ * @param reconnectMax the maximum backoff; 2 s by default. The backoff doubles until it reaches this value. Each delay
+ *     is chosen at random between half and all of the current backoff. With a higher maximum, it takes longer to
+ *     reconnect to a node that has come back
+ * @param bulkIdle how long an additional connection to a node may be idle before it is closed; 10 s by default. Such
+ *     connections carry bulk data or long frames. A shorter time causes more reconnects. A longer time keeps an extra
+ *     socket open for each node
+ * @param eventLoopThreads the number of threads that serve the connections; 1 by default. With more threads, the
+ *     connections of many clients can be served on more processors, but more messages are passed between threads
+ * @param sharesThread whether the node's event loop runs on the first of the threads that serve the connections; true
+ *     by default. Sharing the thread saves two thread hand-offs for each message and each response. If false, the loop
+ *     has its own thread, so an application callback that blocks the loop does not block the connections
  * @param nativeEpoll whether to use Linux's native epoll where it is available, instead of Java NIO; true by default
  */
 public record NettyOptions(
@@ -94,7 +96,7 @@ public record NettyOptions(
     }
 
     /**
-     * Changes the timeout for connecting, which applies again to the handshake.
+     * Changes the timeout for connecting. The handshake that follows has a separate timeout of the same length.
      *
      * @param handshakeDeadline the new timeout
      * @return the changed copy
@@ -257,6 +259,7 @@ public record NettyOptions(
 
         /**
          * Sets {@link NettyOptions#handshakeDeadline}. The default is 5 s.
+         *
          * @param handshakeDeadline the timeout
          * @return this
          */
@@ -267,6 +270,7 @@ public record NettyOptions(
 
         /**
          * Sets {@link NettyOptions#pingInterval}. The default is 5 s.
+         *
          * @param pingInterval the interval
          * @return this
          */
@@ -277,6 +281,7 @@ public record NettyOptions(
 
         /**
          * Sets {@link NettyOptions#peerOutboundBytesMax}. The default is 16 MiB.
+         *
          * @param peerOutboundBytesMax the limit in bytes
          * @return this
          */
@@ -287,6 +292,7 @@ public record NettyOptions(
 
         /**
          * Sets {@link NettyOptions#clientOutboundBytesMax}. The default is 8 MiB.
+         *
          * @param clientOutboundBytesMax the limit in bytes
          * @return this
          */
@@ -297,6 +303,7 @@ public record NettyOptions(
 
         /**
          * Sets {@link NettyOptions#clientConnectionsMax}. The default is 1,024.
+         *
          * @param clientConnectionsMax the limit, or 0 to serve no clients
          * @return this
          */
@@ -320,6 +327,7 @@ public record NettyOptions(
 
         /**
          * Sets {@link NettyOptions#bulkIdle}. The default is 10 s.
+         *
          * @param bulkIdle the idle time
          * @return this
          */
@@ -330,6 +338,7 @@ public record NettyOptions(
 
         /**
          * Sets {@link NettyOptions#eventLoopThreads}. The default is 1.
+         *
          * @param eventLoopThreads the number of threads
          * @return this
          */
@@ -340,6 +349,7 @@ public record NettyOptions(
 
         /**
          * Sets {@link NettyOptions#sharesThread}. The default is true.
+         *
          * @param sharesThread false to give the node its own thread
          * @return this
          */
@@ -350,6 +360,7 @@ public record NettyOptions(
 
         /**
          * Sets {@link NettyOptions#nativeEpoll}. The default is true.
+         *
          * @param nativeEpoll false to use Java NIO on all platforms
          * @return this
          */

@@ -37,18 +37,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The TCP transport. Each pair of nodes has two connections: a node sends on the connection that it opened, and
- * receives on the one that its peer opened. While a node sends long frames or bulk data, it opens an additional
- * connection for each. Clients connect to the same port and receive responses on their own connection.
+ * receives on the one that its peer opened. When needed, a node opens one additional connection for long frames and
+ * another for bulk data. A client connects to the same port as the nodes do, and receives its responses on the
+ * connection that it opened.
  *
  * A frame whose length exceeds the limit is rejected before any memory is allocated for it, and the first checksum
  * mismatch closes the connection. Until the handshake completes on both sides, the limit is 64 KiB regardless of the
  * configured frame size. A connection that receives no data for three ping intervals is closed. The frame layout is
  * described in {@code docs/internals/transport.md}.
  *
- * <b>Threads.</b> The transport runs {@link NettyOptions#eventLoopThreads} threads named {@code paxos-netty-N}, and the
- * thread {@code paxos-netty-resolver} while there are host names to resolve. All methods may be called from any thread
- * and do not block, except {@link #start} and {@link #close}, which block and must not be called from the transport's
- * own threads.
+ * <b>Threads.</b> The transport runs {@link NettyOptions#eventLoopThreads} threads named {@code paxos-netty-N}. While
+ * there are host names to resolve, it also runs the thread {@code paxos-netty-resolver}. The methods {@link #start} and
+ * {@link #close} block, and must not be called from the transport's own threads. All other methods may be called from
+ * any thread and do not block.
  *
  * A transport cannot be restarted after it is closed.
  */
@@ -63,18 +64,18 @@ public final class NettyTransport implements Transport {
     private final RateLimitedWarnings rateLimitedWarnings = new RateLimitedWarnings(LOG);
     private final ConcurrentHashMap<Integer, Peer> peers = new ConcurrentHashMap<>();
     private final Set<OneShotRequest> pendingRequests =
-            ConcurrentHashMap.newKeySet(); // pending; additions hold `sending`
+            ConcurrentHashMap.newKeySet(); // added to only under the `sending` lock
 
     /**
-     * Guards the write queues and their list, so that a concurrent close leaks no buffer. It is uncontended in normal
-     * use.
+     * Guards the write queues and the list of unflushed queues, so that a concurrent close leaks no buffer. This lock
+     * is uncontended in normal use.
      */
     private final Object sending = new Object();
 
     private final List<WriteQueue> unflushed = new ArrayList<>();
     private volatile int frameBytesMax;
     private boolean closed;
-    private volatile @Nullable Certificates certificates; // null without TLS or until loaded; writes hold this lock
+    private volatile @Nullable Certificates certificates; // null without TLS or until loaded; set while synchronized
 
     private volatile @Nullable TransportState transportState;
 
@@ -91,6 +92,7 @@ public final class NettyTransport implements Transport {
 
     /**
      * Creates a plaintext transport.
+     *
      * @param options the transport's settings
      * @return the transport, to be started by the node
      */
@@ -100,6 +102,7 @@ public final class NettyTransport implements Transport {
 
     /**
      * Creates a transport with mutual TLS and the default options.
+     *
      * @param tls the node's identity and the certificates that it trusts
      * @return the transport, to be started by the node
      */
@@ -109,6 +112,7 @@ public final class NettyTransport implements Transport {
 
     /**
      * Creates a transport with mutual TLS: both sides of each connection present a certificate.
+     *
      * @param tls the node's identity and the certificates that it trusts
      * @param options the transport's settings
      * @return the transport, to be started by the node
@@ -120,7 +124,9 @@ public final class NettyTransport implements Transport {
     /**
      * Restricts the operations that clients may perform. By default, clients are unrestricted. Call this method before
      * passing the transport to a node.
-     * @param authorizer authorizes each client request; without TLS it receives no client names
+     *
+     * @param authorizer authorizes each client request. Client names come from certificates, so without TLS the
+     *     authorizer receives no names
      * @return a new transport, to be started instead of this one
      */
     public NettyTransport withAuthorizer(Authorizer authorizer) {
@@ -149,6 +155,7 @@ public final class NettyTransport implements Transport {
 
     /**
      * {@inheritDoc}
+     *
      * @throws IllegalArgumentException if the address is malformed, or the largest frame exceeds the outbound limits in
      *     the options
      * @throws IllegalStateException if the transport was already started or closed
@@ -187,7 +194,10 @@ public final class NettyTransport implements Transport {
         return addresses;
     }
 
-    /** Requests the member list as a client does, which needs no permission and disturbs no connection of the node. */
+    /**
+     * Connects to a peer as a client and requests the member list. This request needs no permission and does not
+     * disturb the node's existing connections.
+     */
     private void probe(Receiver receiver, String address, Consumer<String> done) {
         try {
             if (HelloCodec.decode(receiver.hello(0)) instanceof Hello.Member own) {
@@ -252,6 +262,7 @@ public final class NettyTransport implements Transport {
      * {@inheritDoc}
      *
      * If called again with a different address, the transport connects to the new address from then on.
+     *
      * @throws IllegalArgumentException if the address is malformed
      * @throws IllegalStateException if the transport is not running
      */
@@ -292,6 +303,7 @@ public final class NettyTransport implements Transport {
      * {@inheritDoc}
      *
      * The response or failure is reported within twice {@link NettyOptions#handshakeDeadline}.
+     *
      * @throws IllegalArgumentException if the address is malformed, or the request is larger than the frame limit
      * @throws IllegalStateException if the transport is not running
      */
@@ -417,7 +429,10 @@ public final class NettyTransport implements Transport {
         }
     }
 
-    /** {@inheritDoc} This transport offers its first I/O thread if {@link NettyOptions#sharesThread} is set. */
+    /**
+     * {@inheritDoc} If {@link NettyOptions#sharesThread} is set, this transport offers its first I/O thread to run the
+     * node's event loop.
+     */
     @Override
     public @Nullable Host host() {
         return options.sharesThread() ? transportState().loops().host() : null;
@@ -425,14 +440,15 @@ public final class NettyTransport implements Transport {
 
     /**
      * Writes as much queued data as the sockets accept, closes every connection and joins every thread. The receiver
-     * may be called until this method returns, but not afterwards. Further calls have no effect.
+     * may be called until this method returns, but not afterwards. Calling this method again has no effect.
+     *
      * @throws IllegalStateException if called from one of the transport's own threads
      */
     @Override
     public void close() {
         TransportState now = transportState;
         if (now != null) {
-            now.loops().checkOutside(); // Check before locking: another closing thread may be waiting for this one.
+            now.loops().checkOutside(); // Check before locking: the lock's holder may be waiting for this thread.
         }
         closeOutside();
     }

@@ -41,17 +41,18 @@ import org.slf4j.event.Level;
 
 /**
  * A client of a cluster, for processes that are not members. Starting from a few addresses, it finds the leader and
- * follows leader changes. It numbers its commands within a session, so each is executed at most once, however often it
- * is retried.
+ * follows leader changes. It numbers its commands within a session, so each command is executed at most once, however
+ * often it is retried.
  *
- * <p>Calls are asynchronous. Calls submitted while a flush is in progress are batched into one frame. Concurrent
- * commands may be executed in any order. To order two commands, wait for the result of the first.
+ * <p>Calls are asynchronous. Calls that are submitted while the client is sending earlier calls are batched into one
+ * frame. Concurrent commands may be executed in any order. To order two commands, wait for the result of the first.
  *
  * <p><b>Threads.</b> All methods may be called from any thread, and only {@link #close} blocks. Futures complete on the
- * thread that reads the responses, {@code paxos-client-N}. Chained stages block the whole client, so they must be fast,
- * or use the {@code Async} variants. Waiting on that thread for an incomplete call ({@code join}, {@code get})
- * immediately throws an {@link IllegalStateException}. While a callback blocks in another way, a second thread, {@code
- * paxos-client-callbacks}, enforces the deadlines of all calls and runs the other callbacks. All threads are daemons.
+ * thread that reads the responses, {@code paxos-client-N}. A stage that is chained to a future blocks the whole client
+ * while it runs. It must therefore be fast, or be chained with one of the {@code Async} methods. If code on that thread
+ * calls {@code join} or {@code get} on an incomplete future, the method immediately throws an {@link
+ * IllegalStateException}. While a callback blocks in another way, a second thread, {@code paxos-client-callbacks},
+ * enforces the deadlines of all calls and runs the other callbacks. All threads are daemons.
  *
  * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose type shows whether a command may have been
  * executed:
@@ -59,9 +60,9 @@ import org.slf4j.event.Level;
  * <ul>
  *   <li>{@link PaxosException.Overloaded}, immediately, if the call exceeds a limit on pending calls;
  *   <li>{@link PaxosException.Unavailable} if the command was never sent;
- *   <li>{@link PaxosException.OutcomeUnknown}, at the deadline, if it was sent;
- *   <li>{@link PaxosException.DiskFull} if no member had disk space for it before the deadline (a single-node cluster
- *       reports this immediately);
+ *   <li>{@link PaxosException.OutcomeUnknown}, at the deadline, if the command was sent;
+ *   <li>{@link PaxosException.DiskFull} if no member had disk space for the command before the deadline (a single-node
+ *       cluster reports this immediately);
  *   <li>{@link PaxosException.SessionExpired} if the cluster no longer has the session;
  *   <li>{@link PaxosException.NodeStopped} if the client was closed.
  * </ul>
@@ -104,8 +105,8 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     /**
      * Creates a builder for a client.
      *
-     * @param commands the codec for commands and queries, the same as on the members
-     * @param answers the codec for results, the same as on the members
+     * @param commands the codec for commands and queries; it must match the members' codec
+     * @param answers the codec for results; it must match the members' codec
      * @param <C> the type of commands and queries
      * @param <R> the result type
      * @return a builder
@@ -141,8 +142,8 @@ public final class PaxosClient<C, R> implements AutoCloseable {
      * Proposes a command with the client's default deadline, and advances a bookmark for read-your-writes.
      *
      * @param command the command
-     * @param seen the bookmark, which is advanced to the command's slot or slightly beyond before the future completes;
-     *     reads {@linkplain Freshness#after after} it observe the command
+     * @param seen the bookmark. Before the future completes, the bookmark is advanced to the command's slot or slightly
+     *     beyond. A read that passes this bookmark to {@link Freshness#after} then observes the command
      * @return the command's result; see {@link #propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command, Bookmark seen) {
@@ -175,12 +176,14 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     /**
      * Runs a query, which does not go through the log.
      *
-     * @param consistency the required consistency. The currently connected member serves {@link Consistency#LOCAL}.
-     *     With {@link Consistency#LEASE} the query may run twice if the lease expires while it runs
+     * @param consistency the required consistency. A {@link Consistency#LOCAL} query runs on the member to which the
+     *     client is currently connected. A {@link Consistency#LEASE} query may run twice if the lease expires during
+     *     the first run
      * @param query the argument of {@code StateMachine.query} on the members
      * @param deadline how long to wait for the result
-     * @return the query's result, or {@link PaxosException.QueryFailed} if the state machine rejects it, {@link
-     *     PaxosException.Overloaded}, {@link PaxosException.Unavailable} or {@link PaxosException.NodeStopped}
+     * @return the query's result. The future fails with {@link PaxosException.QueryFailed} if the state machine rejects
+     *     the query. It may also fail with {@link PaxosException.Overloaded}, {@link PaxosException.Unavailable} or
+     *     {@link PaxosException.NodeStopped}
      * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the deadline
      *     is not positive
      */
@@ -200,14 +203,15 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     /**
-     * Runs a query with the given freshness. A read that needs no leader, other than plain {@link Consistency#LOCAL},
-     * goes to the nearest member: the first to respond when the client connects to all of them. If that member lags,
-     * the client tries the next one.
+     * Runs a query with the given freshness. A read that needs no leader goes to the nearest member, except that a
+     * plain {@link Consistency#LOCAL} read goes to the currently connected member. To find the nearest member, the
+     * client connects to all members and selects the first that responds. If that member lags, the client tries another
+     * member.
      *
      * @param freshness the required freshness
      * @param query the argument of {@code StateMachine.query} on the members; it may run twice
      * @param deadline how long to wait for the result
-     * @return the same as {@link #read(Consistency, Object, Duration)}
+     * @return the query's result, or one of the failures listed at {@link #read(Consistency, Object, Duration)}
      * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the deadline
      *     is not positive
      */
@@ -220,19 +224,19 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     /**
-     * Delivers the result of a query to a listener, and again whenever the result changes. The latest result is always
-     * delivered, even across lost connections and member restarts. Intermediate results may be skipped, and no result
-     * is older than the previous one. If a member cannot confirm its state, the client switches to another within a few
-     * seconds.
+     * Delivers the result of a query to a listener, and delivers the new result whenever it changes. The latest result
+     * is always delivered, even across lost connections and member restarts. Intermediate results may be skipped, and
+     * no result is older than the previous one. If a member cannot confirm that its state is up to date, the client
+     * switches to another member within a few seconds.
      *
-     * <p>The member runs the query again after commands that may affect it ({@code StateMachine.topic}). A watch counts
-     * as one pending call on both this client and the member.
+     * <p>The member runs the query again after commands that may affect the result ({@code StateMachine.topic}). A
+     * watch counts as one pending call on both this client and the member.
      *
      * @param query the argument of {@code StateMachine.query} on the members
-     * @param listener receives the results on the threads that complete this client's futures. If it throws, the
-     *     exception is logged and the listener still receives the next result. A failed query is also logged, and is
-     *     retried with increasing backoff
-     * @return a handle that ends the watch; closing the client also ends it
+     * @param listener receives the results on the threads that complete this client's futures. If the listener throws,
+     *     the exception is logged and the listener still receives the next result. A failed query is also logged, and
+     *     is retried with increasing backoff
+     * @return a handle for ending the watch; closing the client also ends the watch
      * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}
      */
     public Watch watch(C query, Consumer<? super R> listener) {
@@ -295,8 +299,8 @@ public final class PaxosClient<C, R> implements AutoCloseable {
      * member. Each change counts as one pending call of this client.
      *
      * @return the interface for membership changes. A change uses the deadline of {@link Members}, not that of this
-     *     client. Its future completes like those of other calls, and fails as described there or with {@link
-     *     PaxosException.Overloaded} or {@link PaxosException.NodeStopped}
+     *     client. The future of a change completes like the futures of this client's other calls. It may fail as
+     *     described at {@link Members}, or with {@link PaxosException.Overloaded} or {@link PaxosException.NodeStopped}
      */
     public Members members() {
         return Members.by(this::change);
@@ -313,10 +317,10 @@ public final class PaxosClient<C, R> implements AutoCloseable {
      * Lists the members, with the client's default deadline.
      *
      * <p>The response comes from a node that is in contact with a leader and has caught up. If the connected member
-     * knows no leader for two seconds, the result is its own view, with leader 0 and {@code settled} false.
+     * knows no leader for two seconds, the result is that member's own view, with leader 0 and {@code settled} false.
      *
-     * @return the members; or {@link PaxosException.Unavailable}, {@link PaxosException.Overloaded} or {@link
-     *     PaxosException.NodeStopped}
+     * @return the members. The future may fail with {@link PaxosException.Unavailable}, {@link
+     *     PaxosException.Overloaded} or {@link PaxosException.NodeStopped}
      */
     public CompletableFuture<MemberList> listMembers() {
         long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
@@ -371,10 +375,11 @@ public final class PaxosClient<C, R> implements AutoCloseable {
 
     /**
      * Closes the client: fails the pending calls, spends up to half a second closing the session on the cluster, closes
-     * the connection and joins all threads. Further calls have no effect.
+     * the connection and joins all threads. Calling this method again has no effect.
      *
-     * <p>This method waits up to 10 s for running callbacks and then logs where they are blocked. When called from one
-     * of the client's callbacks, it only starts the shutdown, which another thread completes.
+     * <p>This method waits up to 10 s for running callbacks. If a callback is still running then, the method logs where
+     * the callback is blocked. When called from one of the client's callbacks, it only starts the shutdown, which
+     * another thread completes.
      */
     @Override
     public void close() {
@@ -432,8 +437,8 @@ public final class PaxosClient<C, R> implements AutoCloseable {
 
         /**
          * Sets how long the client waits for any response before it tries another member. The default is 1 s, and the
-         * interval doubles with each consecutive retry. A shorter interval finds a new leader sooner. A longer one puts
-         * less load on a cluster that is merely slow.
+         * interval doubles with each consecutive retry. A shorter interval finds a new leader sooner. A longer interval
+         * puts less load on a cluster that is merely slow.
          *
          * @param retryInterval the interval
          * @return this
@@ -444,7 +449,8 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Sets the timeout for connecting, which applies again to the handshake. The default is 2 s.
+         * Sets the timeout for connecting. The handshake that follows has a separate timeout of the same length. The
+         * default is 2 s.
          *
          * @param connectDeadline the timeout
          * @return this
@@ -482,7 +488,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
 
         /**
          * Sets the maximum frame size. The default is 4 MiB. It should equal the members' {@link Limits#frameBytes}. If
-         * it is smaller, a large response closes the client's connection.
+         * the client's limit is smaller, a response that exceeds the limit closes the client's connection.
          *
          * @param frameBytes the size in bytes
          * @return this

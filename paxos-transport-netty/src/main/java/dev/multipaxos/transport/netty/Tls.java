@@ -15,12 +15,12 @@ import java.util.Objects;
  * cluster to TLS.
  *
  * A certificate identifies its owner by a URI among its subject alternative names: {@code multipaxos://CLUSTER/node/ID}
- * for a node, and {@code multipaxos://CLUSTER/client/NAME} for a client. The cluster name is an arbitrary word. A peer
- * is admitted only if its certificate has the same cluster name.
+ * for a node, and {@code multipaxos://CLUSTER/client/NAME} for a client. The cluster name is an arbitrary word. A
+ * process admits a peer only if both of their certificates contain the same cluster name.
  *
- * The files are read at startup, and again within 10 seconds of a change. If the changed files cannot be used, the
- * previous certificate stays in use, and the log and the node's health report the cause. Revocation is not supported.
- * TLS always uses the JDK's provider, even if netty-tcnative is on the class path.
+ * The certificate and key files are read at startup, and again within 10 seconds of a change. If the changed files
+ * cannot be used, the previous certificate stays in use, and the cause is logged and shown in the node's health.
+ * Revocation is not supported. TLS always uses the JDK's provider, even if netty-tcnative is on the class path.
  */
 public final class Tls {
 
@@ -43,6 +43,7 @@ public final class Tls {
 
     /**
      * Creates a configuration from PEM files. The files must be protected against changes by untrusted users.
+     *
      * @param certificates this process's certificate and its intermediates, in any order; other certificates are
      *     ignored
      * @param key the certificate's unencrypted private key; it may be the same file as {@code certificates}
@@ -58,8 +59,9 @@ public final class Tls {
 
     /**
      * Creates a configuration from a Java key store in PKCS#12 or JKS format.
-     * @param file the key store. It must contain one key with its certificate chain, and the trusted CAs as trusted
-     *     certificate entries
+     *
+     * @param file the key store. It must contain one key with its certificate chain. It must also contain the
+     *     certificates of the trusted CAs, stored as trusted certificate entries
      * @param password the password of both the key store and the key
      * @return the configuration
      */
@@ -69,8 +71,9 @@ public final class Tls {
     }
 
     /**
-     * Sets whether plaintext connections are also allowed, which is necessary while a cluster migrates to TLS member by
-     * member. The default is false.
+     * Sets whether plaintext connections are also allowed. They must be allowed while a cluster migrates to TLS member
+     * by member. The default is false.
+     *
      * @param plainToo true to accept plaintext connections, and to fall back to plaintext for peers without TLS. The
      *     node then has no protection against anyone who can reach its port
      * @return the changed copy
@@ -81,7 +84,7 @@ public final class Tls {
         return changed;
     }
 
-    /** Changes the interval at which the files are polled, for tests. */
+    /** Lets tests change the interval at which the files are polled. */
     Tls withCheckEvery(Duration interval) {
         Tls changed = copied();
         changed.checkEvery = interval;

@@ -25,13 +25,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** After hundreds of failures a client retries neither too often nor too rarely, and a success resets its delays. */
+/**
+ * Tests that a client retries neither too often nor too rarely after hundreds of failures, and that a success resets
+ * the client's retry delays.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // Some calls only provide traffic.
 class ClientRetryTest {
 
     private static final int FAILURES = 300;
 
-    /** Checks the intervals from the twentieth attempt on, by when every delay has reached its maximum. */
+    /** Checks the intervals from the twentieth attempt on. By then, every delay has reached its maximum. */
     private static void assertSteady(List<Duration> times, Duration min, Duration max) {
         assertThat(times.size()).isGreaterThanOrEqualTo(FAILURES);
         assertIntervals(times, 20, min, max);
@@ -160,7 +163,7 @@ class ClientRetryTest {
             List<Duration> times = new ArrayList<>();
 
             while (tries < 100 && client.loop.elapsed().compareTo(ofHours(1)) < 0) {
-                client.read(Guarantee.LINEARIZABLE, NO_DEADLINE); // Its response shows that the leader is alive.
+                client.read(Guarantee.LINEARIZABLE, NO_DEADLINE); // The read's response shows that the leader is alive.
                 client.loop.runFor(ofMillis(900));
                 if (call.tries() > tries) {
                     tries = call.tries();
@@ -242,7 +245,8 @@ class ClientRetryTest {
                 client.settle();
                 cluster.start(crashed);
 
-                // The client checks four times per interval whether a keep-alive is due.
+                // The client checks for a due keep-alive only four times per keep-alive interval, so the limit allows
+                // some extra time.
                 assertThat(client.loop.runUntil(() -> cluster.keepAlives > renewed, ofMinutes(5)))
                         .isLessThan(KEEP_ALIVE_INTERVAL.plusSeconds(7));
                 client.settle();
@@ -268,7 +272,7 @@ class ClientRetryTest {
     @ParameterizedTest
     @EnumSource
     void hundreds_of_reconnects_with_calls_in_flight_leak_no_queue_space_timer_or_socket(Kind kind) {
-        // The write queue has space for the calls of a few rounds, so a leak soon blocks it.
+        // The write queue has space for the calls of a few rounds, so a leak would soon fill the queue.
         try (SteppedClient client = new SteppedClient(kind, 16 << 10)) {
             client.execute("opens the session");
             client.read(Guarantee.QUORUM, NO_DEADLINE);

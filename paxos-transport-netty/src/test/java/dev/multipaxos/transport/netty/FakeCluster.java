@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A fake cluster whose members share their state in memory and can misbehave towards a client. A command is a string.
- * It is recorded when it is executed, and its result is the string followed by the number of commands executed so far.
+ * The cluster records each command when it executes the command. The command's result is the string followed by the
+ * number of commands executed so far.
  */
 @SuppressWarnings("exports") // Public only for tests in other packages.
 public final class FakeCluster implements AutoCloseable {
@@ -130,7 +131,7 @@ public final class FakeCluster implements AutoCloseable {
 
     void restart(int id) throws IOException {
         Member old = member(id);
-        old.transport.close(); // Close it without holding the monitor, which the transport's threads need.
+        old.transport.close(); // Do not hold the monitor here, because the transport's threads need it.
         Member restarted = new Member(id, old.port);
         synchronized (this) {
             members.put(id, restarted);

@@ -13,8 +13,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * A fake node that sends its id as the handshake, accepts any peer that does the same (0 means a client), and records
- * all events. Tests wait on its monitor, which every event notifies.
+ * A fake node that records all events. Its handshake message is just its id, and it accepts any peer that also sends an
+ * id (0 means a client). Tests wait on the node's monitor, which is notified after every event.
  */
 public final class FakeNode implements Receiver, AutoCloseable {
 

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /** An event loop that runs on the test's thread, with a clock that advances only while the test runs the loop. */
-// A task that fails throws into the test. The class is public only for tests in other packages.
+// The exception of a failed task propagates to the test. The class is public only for tests in other packages.
 @SuppressWarnings({"FutureReturnValueIgnored", "exports", "missing-explicit-ctor"})
 public final class ManualLoop extends AbstractEventExecutor implements EventLoop {
 
@@ -49,7 +49,10 @@ public final class ManualLoop extends AbstractEventExecutor implements EventLoop
         run(() -> false, time);
     }
 
-    /** Runs the loop until the condition holds and returns the elapsed time. Fails if that exceeds the limit. */
+    /**
+     * Runs the loop until the condition holds and returns the elapsed time. Fails if the condition does not hold within
+     * the limit.
+     */
     public Duration runUntil(BooleanSupplier condition, Duration limit) {
         Duration start = elapsed();
         if (!run(condition, limit)) {

@@ -32,11 +32,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three nodes, or three hosts of one group, as a client sees them on a {@link MemoryNetwork}. They share one session
- * table. The test decides when a proposed command is chosen and whether its response arrives. A command is a text, and
- * its result is the same text. A member's id is also its port.
+ * A model of a three-member cluster, to which a client connects over a {@link MemoryNetwork}. The members act either as
+ * nodes or as the hosts of one group. They share one session table. The test decides when a proposed command is chosen
+ * and whether its response arrives. A command is a string, and its result is the same string. A member's id is also its
+ * port.
  */
-// A task that fails throws into the test. The class is public only for tests in other packages.
+// The exception of a failed task propagates to the test. The class is public only for tests in other packages.
 @SuppressWarnings({"FutureReturnValueIgnored", "exports"})
 public final class ModelCluster {
 
@@ -96,7 +97,7 @@ public final class ModelCluster {
         return leader;
     }
 
-    /** Makes a member the leader, or none with 0. The other members notify their clients. */
+    /** Makes a member the leader; 0 means that there is no leader. The other members notify their clients. */
     public void elect(int member) {
         leader = member;
         clients.stream()
@@ -123,7 +124,7 @@ public final class ModelCluster {
         sessions.clear();
     }
 
-    /** Removes the hosted group and creates another one with its name. */
+    /** Removes the hosted group and creates a new group with the same name. */
     public void recreateGroup() {
         clients.forEach(client -> client.reply(new ClientMessage.NotLeader(0, 0, Map.of())));
         group++;
@@ -163,7 +164,10 @@ public final class ModelCluster {
         return new Result(id, 0, Status.OK, Bytes.EMPTY);
     }
 
-    /** Keeps the highest acknowledged number of a session as a key without a result. */
+    /**
+     * Executes a command at most once. The lowest key in {@code results} is the session's highest acknowledged sequence
+     * number, and has an empty result.
+     */
     private Result apply(Command command, SortedMap<Long, Bytes> results) {
         long acknowledged = Math.max(command.acknowledgedBelow() - 1, results.isEmpty() ? 0 : results.firstKey());
         results.headMap(acknowledged).clear();
@@ -281,7 +285,7 @@ public final class ModelCluster {
             }
         }
 
-        /** Sends a message of the group. */
+        /** Sends a message to the client. On a host, the message is tagged with the group's id. */
         void reply(ClientMessage message) {
             if (!admitted) {
                 return;

@@ -71,8 +71,8 @@ class PaxosClientTest extends LeakChecked {
     }
 
     /**
-     * Proposes until a call fails with DiskFull. A call cannot report full disks if its deadline passes while the
-     * command is in flight or before any member was contacted.
+     * Proposes commands until a call fails with DiskFull. Several calls may be needed, because a call fails with
+     * another exception if, at its deadline, the command is in flight or no member has been contacted yet.
      */
     private static Throwable diskFull(PaxosClient<String, String> client) throws Exception {
         Throwable why = failure(client.propose("refused", Duration.ofMillis(500)));

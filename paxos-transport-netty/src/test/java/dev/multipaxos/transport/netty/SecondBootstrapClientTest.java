@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests a client after an accidental second bootstrap. All initial members were replaced, and their old machines were
- * then started with the original command and empty directories. This bootstraps a second cluster with the same cluster
- * id, at addresses that clients still know.
+ * Tests a client after an accidental second bootstrap. In this scenario, all initial members have been replaced. Their
+ * old machines are then started with the original command line and empty data directories. That start bootstraps a
+ * second cluster with the same cluster id, at addresses that clients still know.
  */
 @Timeout(90)
 @Tag("long")

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The runtime of a {@link PaxosClient} or a {@link HostClient} with default timeouts, connected to a {@link
- * ModelCluster}. It runs only while the test runs {@link #loop}. Closing it checks for leaks.
+ * ModelCluster}. The client runs only while the test runs {@link #loop}. Closing the client checks for leaks.
  */
 // A watch observes its own calls. The class is public only for tests in other packages.
 @SuppressWarnings({"FutureReturnValueIgnored", "exports"})
@@ -84,7 +84,7 @@ public final class SteppedClient implements AutoCloseable {
         return submit(call(null, null, 0, command, deadline));
     }
 
-    /** Reads at the leader, or with {@code QUORUM} at the nearest member. */
+    /** Sends a read to the leader. A {@code QUORUM} read goes to the nearest member instead. */
     ClientCall<Object> read(ReadTerms.Guarantee guarantee, Duration deadline) {
         return submit(call(new ReadTerms(guarantee), null, 0, "query", deadline));
     }
@@ -138,7 +138,7 @@ public final class SteppedClient implements AutoCloseable {
         return call;
     }
 
-    /** Fails the pending calls and closes the session, as the client's {@code close()} does first. */
+    /** Fails the pending calls and closes the session. These are the first steps of a real client's {@code close()}. */
     public void closeSession() {
         runtime.close(() -> {});
         callbacks.run();

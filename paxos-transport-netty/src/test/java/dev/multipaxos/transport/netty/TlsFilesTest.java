@@ -85,7 +85,10 @@ class TlsFilesTest {
         assertThat(read(over.files(directory, authority)).flaw()).contains("is not trusted");
     }
 
-    /** {@return the key inside a PKCS #8 structure, which is the format that older programs write} */
+    /**
+     * {@return the key inside a PKCS #8 structure} Older programs write this bare key without the surrounding
+     * structure.
+     */
     private static byte[] bare(byte[] pkcs8) {
         int version = Der.contentStart(pkcs8, 0);
         int kind = version + Der.element(pkcs8, version).length;

@@ -39,7 +39,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the table in {@code docs/guide/tls.md}, which lists the messages of both sides when a connection fails. */
+/**
+ * Tests the table in {@code docs/guide/tls.md}, which lists the message that each side logs when a connection fails.
+ */
 @Timeout(60)
 @Tag("long")
 class TlsTest extends LeakChecked {
@@ -195,8 +197,8 @@ class TlsTest extends LeakChecked {
     }
 
     /**
-     * A node records the content of the handshakes that it processes. An impostor must not be able to use this to lock
-     * out a member permanently.
+     * A node records the content of the handshakes that it processes. An impostor must not get its handshake recorded,
+     * because the recorded content could lock out the real member permanently.
      */
     @Test
     void a_node_with_the_certificate_of_another_node_is_refused_before_its_handshake_is_processed() throws IOException {

@@ -7,15 +7,15 @@ import org.jspecify.annotations.Nullable;
  * The bounds of an exploration.
  *
  * @param acceptors the number of members, all of them voters, with ids 1, 2, 3 …
- * @param proposers the number of members that may campaign, starting with the lowest id
+ * @param proposers the number of members that may campaign; they are the members with the lowest ids
  * @param ballots the maximum number of campaigns across all nodes; each uses a new ballot
  * @param slots the last slot in which a leader proposes new values
  * @param alpha the maximum number of slots in flight
  * @param crashes the maximum number of crashes across all nodes; a crashed node restarts from its disk
  * @param slowDisk whether a record becomes durable only some time after it is appended, rather than immediately
  * @param reduced whether irrelevant details are omitted from states; otherwise states are compared in full
- * @param change a membership change that a leader may propose at any time or never; if null, all acceptors are
- *     permanent members
+ * @param change a membership change that a leader may propose at any time, but need not propose; if null, all acceptors
+ *     are permanent members
  */
 record Bounds(
         int acceptors,

@@ -13,17 +13,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The canonical form of a node's state under reduction. It holds all state that safety can still depend on.
+ * The canonical form of a node's state. It holds only the state that safety can still depend on. The explorer treats
+ * states with the same canonical form as equal, which is called reduction.
  *
  * @param prospects flags for the events that may still affect the node; see the constants
  * @param durable the node's view of its disk
  * @param chosen the slots in memory that the node knows to be chosen
- * @param proposer the full proposer state, or only the vote counts for a leader with no slot left to propose in
+ * @param proposer the full proposer state; if the node is a leader with no slot left to propose in, only its ballot and
+ *     vote counts
  * @param nextRound the round of the node's next campaign, or 0 if no campaigns remain
- * @param gate the messages that wait for the disk
+ * @param gate the outgoing messages that are held back until a disk sync completes
  * @param disk the state that a restart would find
- * @param memory the full volatile state if the membership can change, because safety then depends on more of that
- *     state; otherwise null
+ * @param memory the full volatile state, or null if the membership cannot change. With a membership change, safety
+ *     depends on more of the volatile state
  */
 record CanonicalState(
         int node,
@@ -40,14 +42,17 @@ record CanonicalState(
 
     /** A node may still crash, or disks are slow, so the disk content matters. */
     static final int DISK = 1;
-    /** A node may still campaign, so the rounds seen matter. */
+    /** A node may still campaign, so it matters which rounds the nodes have seen. */
     static final int CAMPAIGNS = 2;
     /** The node may still receive a prepare, so its votes at all ballots matter. */
     static final int PROMISES = 4;
 
     static final int ALL = DISK | CAMPAIGNS | PROMISES;
 
-    /** The remaining state of a leader that has proposed in, or knows the chosen value of, every slot. */
+    /**
+     * The remaining state of a leader that has nothing left to propose: for every slot, it has either proposed a value
+     * or knows the chosen value.
+     */
     private record Counting(Ballot ballot, List<Long> votes) {}
 
     /**
@@ -81,8 +86,9 @@ record CanonicalState(
 
     /**
      * Removes irrelevant durable state. A vote below the promised ballot is visible only in promises and after a
-     * restart. Once neither can happen, the vote is dropped; if its value is known to be chosen, only its ballot is
-     * dropped. Whether the disk records a slot as chosen matters only to a restart.
+     * restart. Once the node can neither send a promise nor restart, such a vote is dropped. If the vote's value is
+     * known to be chosen, the value is kept and only the ballot is dropped. The disk's record that a slot is chosen
+     * matters only if the node can still restart.
      */
     private static Durable relevant(Durable durable, SlotRanges known, int prospects) {
         boolean onDisk = (prospects & DISK) != 0;
@@ -100,7 +106,10 @@ record CanonicalState(
         return new Durable(durable.promised(), durable.base(), onDisk ? durable.chosenUpTo() : durable.base(), entries);
     }
 
-    /** Returns whether the replica is a leader that has proposed in, or knows the chosen value of, every slot. */
+    /**
+     * Returns whether the replica is a leader that has nothing left to propose: for every slot, it has either proposed
+     * a value or knows the chosen value.
+     */
     static boolean hasProposedAll(Replica replica, int slots) {
         if (!replica.isLeader()) {
             return false;

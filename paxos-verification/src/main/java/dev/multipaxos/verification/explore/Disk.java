@@ -16,7 +16,7 @@ import java.util.List;
  * equivalent journals are equal.
  *
  * @param durable the state that a restart recovers
- * @param executed the values of the slots up to its base
+ * @param executed the values of the executed slots, up to {@code durable.base()}
  * @param unsynced the records that a crash may still lose, oldest first
  */
 record Disk(Durable durable, List<Value> executed, List<Record> unsynced) {
@@ -64,7 +64,10 @@ record Disk(Durable durable, List<Value> executed, List<Record> unsynced) {
                 register.version() == 0 ? null : register);
     }
 
-    /** Returns the state that a restart would recover from a replica's own view of its disk. */
+    /**
+     * Takes a replica's own view of its disk, and returns the state that a restart would recover if the disk matched
+     * that view.
+     */
     static Durable restarted(Durable durable, List<Value> executed) {
         return fold(durable, executed, List.of()).durable();
     }

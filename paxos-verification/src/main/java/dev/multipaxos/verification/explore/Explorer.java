@@ -13,7 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Explores every state of a cluster within {@link Bounds} breadth first, and checks each one.
+ * Visits every state that a cluster can reach within the {@link Bounds}, and checks each state. The search is breadth
+ * first.
  *
  * <p>A state is a vector of numbers: each node's {@link Local}, the nodes that campaigned in each round, the crash
  * count, each slot's chosen value, each slot's relevant votes, and the ids of the messages in flight in ascending
@@ -36,7 +37,8 @@ final class Explorer {
          * Called when a state is visited for the first time.
          *
          * @param nodes the states of the nodes
-         * @param campaigned for each round from the first, a bit for each node that has campaigned in it
+         * @param campaigned one bit mask per round, starting with round 1; a node's bit is set if the node has
+         *     campaigned in that round
          */
         void seen(List<Local> nodes, int[] campaigned);
     }
@@ -55,8 +57,8 @@ final class Explorer {
     // Indexes into the state vector.
     private final Rounds rounds;
     private final int crashes;
-    private final int chosen; // slot 1's chosen value, which is 0 if there is none
-    private final int votes; // slot 1's votes; see Votes
+    private final int chosen; // index of slot 1's chosen value; that entry is 0 if none is chosen
+    private final int votes; // index of slot 1's votes; see Votes
     private final int letters;
 
     private final int[] state = new int[NUMBERS_MAX];
@@ -260,8 +262,8 @@ final class Explorer {
     }
 
     /**
-     * Returns whether stepping down is a distinct step. It is if an idle leader may still have to propose, after it
-     * learns a chosen value or after its sync completes.
+     * Returns whether stepping down must be explored as a separate step. This is necessary if an idle leader may still
+     * have to propose later, after it learns a chosen value or after its sync completes.
      */
     private boolean steppingDownMatters() {
         return !bounds.reduced() || bounds.slowDisk() || bounds.alpha() < bounds.slots();
@@ -285,7 +287,7 @@ final class Explorer {
         return false;
     }
 
-    /** Lets a lagging node request values from a node that is ahead and receive the response, in one step. */
+    /** Lets a lagging node fetch values from a node that is ahead. The request and the response form a single step. */
     private boolean fetch(int node, int from, int length, Visitor visitor) {
         mover = node;
         fetchedFrom = from;
@@ -358,7 +360,10 @@ final class Explorer {
         return lowest;
     }
 
-    /** Writes the old and new messages in order, omitting those that can no longer matter. */
+    /**
+     * Writes the messages in flight into the next state, sorted by id. These are the earlier messages and the newly
+     * sent messages, except for any that can no longer matter.
+     */
     private int putMessages(int node, int input, Outcome outcome, int length) {
         int reached = letters;
         for (int at = letters; at < length; at++) {
@@ -408,7 +413,10 @@ final class Explorer {
 
     // ---- cluster-wide invariants ----
 
-    /** Checks agreement, one value per slot and ballot, and that no value is considered chosen without a quorum. */
+    /**
+     * Checks three invariants: at most one value is chosen in a slot, all votes for a slot at one ballot have the same
+     * value, and no node considers a value chosen unless a quorum has voted for it.
+     */
     private void checkAgreement(int node, Outcome outcome) {
         for (Votes.Vote vote : outcome.votes()) {
             int at = votes + vote.slot() - 1;

@@ -9,13 +9,15 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** A numbered state of one node, with frequently used properties precomputed. Arrays are indexed by slot. */
+/**
+ * One state of one node, with a numeric id and with frequently used properties precomputed. Arrays are indexed by slot.
+ */
 final class Local {
 
     final int id;
     final NodeState state;
     final int prospects;
-    final List<NodeState> variants = new ArrayList<>(); // other states that the reduction treats as equal
+    final List<NodeState> variants = new ArrayList<>(); // other states with the same CanonicalState
 
     final long promised;
     final long promisedOnDisk;
@@ -26,9 +28,9 @@ final class Local {
     final long recordedUpTo; // the prefix that the node's disk records as chosen
     final long[] votes;
     final int[] chosen; // value ids; 0 where no chosen value is known
-    final long nextRound; // the round of its next campaign, or 0 if it never campaigns again
+    final long nextRound; // the round of the node's next campaign, or 0 if it never campaigns again
     final boolean mayPropose;
-    final boolean mayChange; // whether it may propose a membership change that takes effect within the slot bound
+    final boolean mayChange; // whether the node may propose a membership change that takes effect by the last slot
     final boolean isLeader;
     final boolean hasProposedAll;
     final boolean waitsForDisk;

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Numbers every message that was ever sent. The network is a set of these messages, each of which may arrive at any
- * time, repeatedly, or never. This models loss, delay, reordering and duplication without any counters.
+ * Assigns an id to every message that was ever sent. The network is a set of these messages, each of which may arrive
+ * at any time, repeatedly, or never. This models loss, delay, reordering and duplication without any counters.
  */
 final class MessageTable {
 
@@ -107,10 +107,12 @@ final class MessageTable {
     }
 
     /**
-     * Returns whether the modelled network carries a message. Pre-votes, heartbeat responses and {@code Holds} affect
-     * only timing, which is arbitrary here, and catch-up is a separate step. Rejections and heartbeats without new
-     * information only make nodes step down or campaign in a higher round. Nodes may do both at any time, so the
-     * reduction omits these messages. A membership change also causes proposals after the last slot, which are dropped.
+     * Returns whether the modelled network carries a message. Pre-votes, heartbeat responses and {@code Holds} are not
+     * carried, because they affect only timing, and timing is arbitrary in this model. Catch-up messages are not
+     * carried, because catch-up is a separate step. A rejection, or a heartbeat that reports no chosen slot, only makes
+     * a node step down or campaign in a higher round. Nodes may do both at any time, so these messages are omitted when
+     * states are reduced. A membership change also causes proposals for slots beyond the last explored slot, and these
+     * proposals are dropped.
      */
     boolean isCarried(Message message) {
         if (message instanceof Heartbeat heartbeat) {
@@ -123,7 +125,10 @@ final class MessageTable {
                 || (!bounds.reduced() && message instanceof Rejected);
     }
 
-    /** Under reduction, clears the chosen prefix in a vote, which only indicates where values could be fetched. */
+    /**
+     * If states are reduced, clears the chosen prefix that a vote reports. That prefix only indicates from which node
+     * values could be fetched.
+     */
     Message canonical(Message message) {
         return bounds.reduced() && message instanceof Accepted accepted
                 ? new Accepted(accepted.ballot(), accepted.slots(), 0)
@@ -153,7 +158,10 @@ final class MessageTable {
         return knowsPrefix && (numberedMessage.slot == 0 || isAnswered(numberedMessage, receiver, fragile));
     }
 
-    /** Returns the part of a message that still matters. For an acknowledged {@code Accept}, that is its watermark. */
+    /**
+     * Returns the part of a message that still matters. Once the receiver has voted for an {@code Accept}, only the
+     * chosen prefix in that message matters, so the result is the equivalent heartbeat.
+     */
     int rest(NumberedMessage numberedMessage, Local receiver, boolean fragile) {
         return numberedMessage.slot > 0
                         && numberedMessage.chosenUpTo > 0
@@ -163,9 +171,10 @@ final class MessageTable {
     }
 
     /**
-     * Returns whether a duplicate of an {@code Accept} could only repeat the response. While the receiver may crash, a
-     * duplicate can have other effects: the receiver records its chosen prefix along with votes, and may never have
-     * sent a vote that its disk kept.
+     * Returns whether a duplicate of an {@code Accept} could only repeat the response. While the receiver may still
+     * crash, a duplicate can have two other effects. First, it can make the receiver write its chosen prefix to disk,
+     * because the prefix is recorded along with votes. Second, it can make the receiver send a vote that reached its
+     * disk but was not sent before a crash.
      */
     private boolean isAnswered(NumberedMessage accept, Local receiver, boolean fragile) {
         return (accept.slot <= receiver.base || receiver.votes[accept.slot] == accept.ballot)

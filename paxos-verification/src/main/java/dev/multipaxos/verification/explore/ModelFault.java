@@ -3,7 +3,10 @@ package dev.multipaxos.verification.explore;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Message;
 
-/** Hooks between the components of a node, where a test injects a bug to verify that the exploration finds it. */
+/**
+ * Provides hooks between the components of a node. A test uses a hook to inject a bug, and then verifies that the
+ * exploration finds the bug.
+ */
 interface ModelFault {
 
     /** Injects no bug. */

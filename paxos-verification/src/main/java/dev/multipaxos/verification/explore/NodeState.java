@@ -4,9 +4,9 @@ import dev.multipaxos.core.ReplicaState;
 import dev.multipaxos.runtime.loop.Driver;
 
 /**
- * The state of one node between two turns, as an immutable value.
+ * The state of one node between two inputs, as an immutable value.
  *
  * @param replica the protocol state
- * @param gate the messages that wait for the disk
+ * @param gate the outgoing messages that are held back until a disk sync completes
  */
 record NodeState(int node, ReplicaState replica, Driver.Held gate, Disk disk) {}

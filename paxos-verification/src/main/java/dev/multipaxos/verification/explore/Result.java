@@ -7,12 +7,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of an exploration.
  *
- * @param finished whether every state within the bounds was visited; if not, a limit or a violation stopped it
+ * @param finished whether every state within the bounds was visited; if not, a limit or a violation stopped the
+ *     exploration
  * @param states the number of distinct states visited
  * @param transitions the number of steps between those states
- * @param depth the length of the longest shortest path to a state
+ * @param depth the number of steps from the initial state to the most distant state, along the shortest path
  * @param nodeStates the number of single-node states that the cluster states are composed of
- * @param nodeSteps the number of pairs of node state and input that the real code has run
+ * @param nodeSteps the number of distinct combinations of a node state and an input that were run through the real
+ *     protocol code
  * @param nanos the elapsed time
  * @param violation the violated invariant, or null
  * @param trace the shortest path to the violation, step by step; empty if there is none

@@ -11,7 +11,8 @@ import dev.multipaxos.core.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The invariants of a single node ({@code docs/internals/protocol.md} §2). Cluster-wide ones are in {@link Explorer}.
+ * The invariants of a single node ({@code docs/internals/protocol.md} §2). The cluster-wide invariants are in {@link
+ * Explorer}.
  */
 final class Safety {
 
@@ -52,7 +53,7 @@ final class Safety {
             boolean asked = vote.slot() >= Math.max(promise.coveredFrom(), promise.chosenUpTo() + 1)
                     && vote.slot() <= promise.coveredTo()
                     && !vote.ballot().equals(Ballot.ZERO)
-                    && vote.ballot().isBelow(promise.ballot()); // a vote at the ballot itself came after the promise
+                    && vote.ballot().isBelow(promise.ballot()); // a vote at this ballot was cast after the promise
             check(
                     !asked || promise.entries().stream().anyMatch(reported -> reported.slot() == vote.slot()),
                     () -> "a promise reports every vote: node " + node + " sends " + promise + ", but its disk holds "

@@ -22,9 +22,10 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * Computes the transitions of a single node. The core is a function of state and input, so each pair is computed once,
- * by the real replica and the real durability gate, and then cached. A cluster state therefore needs only the ids of
- * its nodes' states.
+ * Computes the transitions of a single node. The protocol code is deterministic: its result depends only on the state
+ * and the input. Each combination of state and input is therefore computed once and then cached. The computation uses
+ * the real replica and the real durability gate, which holds messages back until the disk is synced. A cluster state
+ * therefore needs only the ids of its nodes' states.
  */
 final class Steps {
 
@@ -92,7 +93,7 @@ final class Steps {
     private final Map<Object, Local> locals = new HashMap<>();
     private final List<Local> byId = new ArrayList<>();
     private final LongIntMap known = new LongIntMap();
-    private final LongIntMap others = new LongIntMap(); // maps a state to its equivalent with fewer prospects
+    private final LongIntMap others = new LongIntMap(); // caches the results of with()
     private final List<Outcome> outcomes = new ArrayList<>();
 
     Steps(Bounds bounds, ModelFault modelFault, MessageTable messageTable, Values values) {
@@ -142,7 +143,10 @@ final class Steps {
         return turn;
     }
 
-    /** Returns the same node state with fewer {@code prospects} flags, that is, with fewer events still possible. */
+    /**
+     * Returns the same node state with fewer {@code prospects} flags. Each flag stands for a kind of event that can
+     * still happen, such as a crash or a campaign.
+     */
     Local with(Local local, int prospects) {
         if (local.prospects == prospects) {
             return local;
@@ -254,8 +258,9 @@ final class Steps {
 
     /**
      * Makes a node campaign in a round. If necessary, the node first learns that others have promised the previous
-     * round. Then time passes until it campaigns, and every pre-vote is granted, which is the worst case for clocks and
-     * {@code Election}. Messages that the node sends in the meantime, as an isolated leader, are lost.
+     * round. Then time passes until the node campaigns, and every pre-vote is granted. This models the worst case for
+     * clocks and {@code Election}. If the node is a leader, it is isolated during this time, so the messages that it
+     * sends are lost.
      */
     private Turn campaign(NodeState state, long round) {
         if (round == nextRound(state)) {
@@ -330,7 +335,10 @@ final class Steps {
         return turn;
     }
 
-    /** Sends the prepares that a leader would send with its next heartbeat, without keeping the elapsed time. */
+    /**
+     * Sends the prepares that a leader would send with its next heartbeat. The tick that produces them runs on a copy
+     * of the node, so no time passes in the node's own state.
+     */
     private Turn ask(NodeState state) {
         Turn later = turn(state);
         later.take(new Input.Tick());
@@ -356,7 +364,7 @@ final class Steps {
                 () -> "node " + state.node() + " resumes its old ballot after a restart");
         Turn turn = turn(new NodeState(state.node(), replica.state(), Driver.Held.NOTHING, disk), replica);
         turn.addVotes(state.disk().unsynced().subList(0, kept));
-        turn.end(); // chosen slots recorded above the prefix may extend it
+        turn.end(); // later slots that are recorded as chosen may extend the chosen prefix
         return turn;
     }
 

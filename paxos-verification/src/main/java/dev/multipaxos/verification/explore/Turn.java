@@ -14,8 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The real replica and durability gate, restored to a given state for one turn. Every outgoing message is immediately
- * checked against the disk.
+ * Runs one turn of a node: the node handles an input and produces its output. The turn uses the real replica and the
+ * real durability gate, both restored to a given state. The gate holds messages back until the disk is synced. Every
+ * outgoing message is immediately checked against the disk.
  */
 final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
 
@@ -31,7 +32,7 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
     private final ArrayDeque<Input> readBack = new ArrayDeque<>();
     private Disk disk;
     private long executed;
-    private long appended; // Records appended, counted as in the driver: from the last durable record before this turn.
+    private long appended; // The records appended since the last record that was durable when this turn began.
     private long synced; // the number of those records that are on disk
 
     Turn(NodeState before, Replica replica, boolean durableAtOnce, boolean answersBeforeDurable) {

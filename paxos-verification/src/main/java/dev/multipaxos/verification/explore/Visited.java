@@ -5,9 +5,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The visited states, each stored as a 64-bit hash together with the hash of the state it was first reached from. A
- * collision leaves a state unexplored. Among <i>n</i> states its probability is about n² / 2⁶⁵, or 3 in a million for
- * ten million states.
+ * The visited states. Each state is stored as a 64-bit hash, together with the hash of its parent (the state from which
+ * it was first reached). A hash collision leaves a state unexplored. With <i>n</i> states, the probability of a
+ * collision is about n² / 2⁶⁵, or 3 in a million for ten million states.
  */
 final class Visited {
 
@@ -40,7 +40,7 @@ final class Visited {
         return true;
     }
 
-    /** {@return the hashes of the states on the path to this one, starting with the initial state} */
+    /** {@return the hashes of the states on the path to the given state, starting with the initial state} */
     List<Long> path(long hash) {
         List<Long> path = new ArrayList<>();
         for (long at = hash; at != 0; ) {
@@ -84,7 +84,7 @@ final class Visited {
         return hash == 0 ? 1 : hash;
     }
 
-    /** The finalizer of Stafford's variant 13, a bijection. */
+    /** Mixes the bits with Stafford's variant 13 of the hash finalizer. The function is a bijection. */
     static long mix(long bits) {
         long mixed = (bits ^ (bits >>> 30)) * 0xBF58476D1CE4E5B9L;
         mixed = (mixed ^ (mixed >>> 27)) * 0x94D049BB133111EBL;

@@ -188,7 +188,7 @@ final class HostInvariantChecker implements PeerFrames {
     }
 
     @Override
-    public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+    public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
         groupFrames += envelope.group() == BootstrapConfig.CATALOG ? 0 : 1;
     }
 

@@ -37,8 +37,8 @@ final class LeakMutants {
                         "REFUSED_FORWARD_KEEPS_ITS_ROOM",
                         "commands that are forwarded to a node that does not lead never release their"
                                 + " request budget",
-                        "leads ? size - batchSplitter.bytes() : size",
-                        "leads ? size - batchSplitter.bytes() : 0"),
+                        "leads ? size - pieces.bytes() : size",
+                        "leads ? size - pieces.bytes() : 0"),
                 runtime(
                         "calls/ClientService",
                         "CLOSED_CLIENT_KEPT",

@@ -187,7 +187,7 @@ class ReconnectsTest {
                 public void onMessage(Envelope envelope, Message message) {}
 
                 @Override
-                public void onEdge(Envelope envelope, ControlMessage controlMessage) {
+                public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
                     edges.add(controlMessage);
                 }
             });

@@ -19,7 +19,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hosts and groups of a cluster. {@link CatalogMachine} updates it on the apply thread, and any thread may read it.
+ * The list of a cluster's hosts and groups. {@link CatalogMachine} updates the list on the apply thread, and any thread
+ * may read it.
  */
 public final class Catalog {
 
@@ -37,7 +38,7 @@ public final class Catalog {
         return hosts.get(id);
     }
 
-    /** {@return all hosts that have ever existed, ascending} */
+    /** {@return all hosts that have ever existed, in ascending order of id} */
     public Collection<HostEntry> hosts() {
         return hosts.values();
     }
@@ -65,19 +66,22 @@ public final class Catalog {
         return leaving.values().stream().mapToInt(Integer::intValue).sum();
     }
 
-    /** {@return the id of the next group that was added, changed or removed, once per change; null if there is none} */
+    /**
+     * {@return the id of the next group that was added, changed or removed; null if there is none} Each change is
+     * reported once.
+     */
     public @Nullable Integer nextChanged() {
         return changed.poll();
     }
 
     // ---- apply thread
 
-    /** {@return a copy of the number of groups per host after all moves complete} */
+    /** {@return a new map from each host to the number of groups that the host will have after all moves complete} */
     Map<Integer, Integer> staying() {
         return new HashMap<>(staying);
     }
 
-    /** {@return whether {@code count} more numbers are available for groups and placements} */
+    /** {@return whether {@code count} more ids are available for groups and their replicas} */
     boolean hasNumbers(int count) {
         return lastNumber < BootstrapConfig.CATALOG - count;
     }
@@ -91,7 +95,9 @@ public final class Catalog {
     }
 
     void put(GroupEntry group) {
-        count(group, 1); // Count first, so that a reader never sees zero for a host that has groups.
+        // Add the new counts before subtracting the old counts, so that a reader never sees zero for a host that has
+        // groups.
+        count(group, 1);
         GroupEntry before = groups.put(group.id(), group);
         byName.put(group.name(), group);
         if (before != null) {
@@ -118,7 +124,8 @@ public final class Catalog {
     }
 
     /**
-     * Restores a later state entry by entry, so that a concurrent reader never misses a group that is in both states.
+     * Replaces the current state with a later state. The entries are replaced one at a time, so that a concurrent
+     * reader always finds a group that exists in both states.
      */
     void restore(CatalogCodec.State state) {
         lastNumber = state.lastNumber();

@@ -29,8 +29,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The state machine of the {@link Catalog}. It holds the desired state. The hosts read that state, carry it out, and
- * report completion ({@code docs/internals/hosts.md}).
+ * The state machine of the {@link Catalog}. It holds the desired state. The hosts read that state, make the changes
+ * that it requires, and report when they have finished ({@code docs/internals/hosts.md}).
  */
 public final class CatalogMachine implements StateMachine<CatalogCommand, Answer> {
 
@@ -99,8 +99,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     /**
-     * A host id is permanently bound to one storage. A different storage would bootstrap the host's groups again
-     * without their promises.
+     * A host id is permanently bound to one storage id. If the host ran with a different data directory, it would
+     * bootstrap its groups again without the promises that it made earlier.
      */
     private Answer onAnnounce(HostEntry host) {
         HostEntry known = catalog.host(host.id());
@@ -160,8 +160,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     /**
-     * Releases the name only when too few members remain to choose a value. Otherwise they could keep running alongside
-     * a new group of the same name.
+     * Frees the name of a group that is being removed, but only when too few members remain to choose a value. If the
+     * name were freed earlier, the remaining members could keep running alongside a new group of the same name.
      */
     private Answer onEnded(Ended report) {
         GroupEntry group = catalog.group(report.group());
@@ -169,7 +169,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             List<Placement> left = group.placements().stream()
                     .filter(one -> one.host() != report.host())
                     .toList();
-            // A host that rebuilds its replica has two placements, which are never members at the same time.
+            // A host that rebuilds its replica has an old and a new placement, but the two are never group members at
+            // the same time.
             long hosts = left.stream().map(Placement::host).distinct().count();
             if (hosts < group.quorums().phase2()) {
                 catalog.remove(group.id());
@@ -203,7 +204,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
 
     /**
      * A host that rebuilds its replica deletes its data immediately, so the other members must form a quorum without
-     * it.
+     * that host.
      */
     private static String renewalProblem(GroupEntry group) {
         if (group.quorums().phase1() == group.founders().size()) {

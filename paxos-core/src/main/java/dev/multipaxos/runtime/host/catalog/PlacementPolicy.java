@@ -8,7 +8,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Chooses hosts for the groups of one command. Prefers reachable hosts, and among them those with the fewest groups.
+ * Chooses hosts for the groups that one catalog command creates or moves. Prefers reachable hosts. Among the reachable
+ * hosts, it prefers the hosts that have the fewest groups.
  */
 final class PlacementPolicy {
 
@@ -36,7 +37,7 @@ final class PlacementPolicy {
                 .toList();
     }
 
-    /** {@return the best host that a group is not on; 0 if there is none} */
+    /** {@return the best host that does not already have a replica of the group; 0 if there is none} */
     int anotherFor(GroupEntry group) {
         if (group.newest().moves() == GroupEntry.Placement.MOVES_MAX) {
             return 0;

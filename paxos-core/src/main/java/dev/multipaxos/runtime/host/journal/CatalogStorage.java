@@ -8,7 +8,10 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import org.jspecify.annotations.Nullable;
 
-/** The storage as the catalog's node sees it. Its identity, trims and snapshots work as they do for a single node. */
+/**
+ * The host's storage, as it is presented to the node that runs the catalog. The storage's identity, trimming and
+ * snapshots work as they do for a standalone node.
+ */
 record CatalogStorage(SharedJournal journal, DurableStorage storage) implements DurableStorage {
 
     @Override

@@ -12,9 +12,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots of one group of a host. A small snapshot is stored as a journal record, and is kept in memory so that
- * it can be appended again. Once a snapshot of the group is too large for that, the group's snapshots are stored as
- * files, under the number of its part of the journal. Thread-safe.
+ * The snapshots of one group of a host. A small snapshot is stored as a journal record. It is also kept in memory, so
+ * that it can be appended again when the journal is compacted. Once one snapshot is too large for a record, the group's
+ * snapshots are stored as files. The files are identified by the number of the group's part of the shared journal.
+ * Thread-safe.
  */
 public final class GroupSnapshots implements HostedSnapshots {
 
@@ -22,7 +23,7 @@ public final class GroupSnapshots implements HostedSnapshots {
     private final GroupStorage part;
     private volatile @Nullable StateRecord small; // This and the following fields are changed under this object's lock.
     private long smallBudgetBytes;
-    private volatile long fileBytes; // The size of the newest file, or 0 if there is none.
+    private volatile long fileBytes; // The size of the newest snapshot file, or 0 if there is none.
     private boolean isGone;
 
     GroupSnapshots(SharedJournal journal, GroupStorage part) {
@@ -87,7 +88,7 @@ public final class GroupSnapshots implements HostedSnapshots {
         }
     }
 
-    /** Deletes the snapshots, after the storage has durably recorded that the group has left. */
+    /** Deletes the snapshots. Called after the storage has durably recorded that the group has left this host. */
     void delete() throws StorageException {
         synchronized (this) {
             isGone = true;
@@ -112,7 +113,8 @@ public final class GroupSnapshots implements HostedSnapshots {
     }
 
     /**
-     * Used only for a snapshot received from another member. It is about to be restored, so it is not verified first.
+     * Used only for a snapshot received from another member. Such a snapshot is about to be restored, so it is not
+     * verified first.
      */
     @Override
     public Writer createOnTrial(int group, long slot) {
@@ -240,8 +242,8 @@ public final class GroupSnapshots implements HostedSnapshots {
             Id id = file().commit();
             try (Reader reader = files().open(id)) {
                 prove(reader);
-                // Promote it before the reader is closed. Closing deletes an unverified snapshot that is no newer than
-                // the current one.
+                // Promote the new snapshot to a verified snapshot before the reader is closed. Closing the reader
+                // deletes an unverified snapshot that is no newer than the current snapshot.
                 files().settle(id);
             }
             if (!filed(id)) {

@@ -18,11 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One group's part of a {@link SharedJournal}, presented to its node as a storage. It keeps all of the group's state
- * that belongs to no slot, so that this state can be appended again while the group is quiescent or stopped.
- * <p>Replay delivers votes and chosen values in order, and the mark of the chosen prefix after them, regardless of its
- * position in the journal. The last record of a slot can therefore be appended again at any time ({@link
- * JournalCompaction}).
+ * One group's part of a {@link SharedJournal}. The group's node uses this part as its {@link DurableStorage}. Some of
+ * the group's state, such as its promise, belongs to no slot. This class keeps all such state in memory, so that
+ * journal compaction (a sweep) can append it again even while the group is quiescent or stopped.
+ * <p>Replay delivers the votes and chosen values in order. It delivers the record that marks the end of the chosen
+ * prefix after them, wherever that record lies in the journal. The last record of a slot can therefore be appended
+ * again at any time ({@link JournalCompaction}).
  * <p>Thread-safe.
  */
 public final class GroupStorage implements DurableStorage {
@@ -31,13 +32,14 @@ public final class GroupStorage implements DurableStorage {
     public interface Owner {
 
         /**
-         * Asks the node to take a snapshot. The node runs {@code then} after the attempt, once it has reported to its
-         * storage which slots may be truncated. Any thread may call this.
+         * Asks the node to take a snapshot. After the attempt, the node reports to its storage which slots may be
+         * truncated, and then it runs {@code then}. Any thread may call this.
          */
         void takeSnapshot(Runnable then);
 
         /**
-         * Verifies that a snapshot can be restored, before it replaces the log.
+         * Verifies that a snapshot can be restored. Called before the snapshot replaces the log.
+         *
          * @throws StorageException if the snapshot cannot be restored
          */
         void prove(SnapshotStore.Reader snapshot) throws StorageException;
@@ -60,12 +62,12 @@ public final class GroupStorage implements DurableStorage {
     private Ballot promised = Ballot.ZERO; // At least as high as the ballot of any vote.
     private long chosenUpTo;
     private long installed;
-    private boolean owesInstalled; // Whether the value of installed has yet to be written to the journal.
+    private boolean owesInstalled; // Whether the field "installed" has yet to be written to the journal.
     private Bytes refusal = Bytes.EMPTY;
-    private long top; // The highest slot that any record touches.
+    private long top; // The highest slot that any record refers to.
     private long topAtSweep; // The value of top at the last sweep.
     private long obsoleteUpTo; // A durable snapshot covers the log up to this slot.
-    private long trimmedUpTo; // The truncation point that the underlying storage knows.
+    private long trimmedUpTo; // The last truncation point that was passed to the underlying storage.
     private long bytesSinceTrim;
     private long appendedPosition = -1; // The durable end of the journal at the node's last append.
     private boolean isOpening = true;
@@ -143,8 +145,8 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * The catalog has already verified the storage, so the node need not wait for the other initial members to confirm
-     * it.
+     * Reports the storage as confirmed before it replays the records. The catalog has already verified the storage id,
+     * so the node need not wait for the other initial members to confirm that id.
      */
     @Override
     public void replay(RecordVisitor visitor) throws StorageException {
@@ -209,7 +211,10 @@ public final class GroupStorage implements DurableStorage {
 
     // ---- writes by the node
 
-    /** Skips runtime records, because the catalog holds the identities and addresses of the other members. */
+    /**
+     * Appends only protocol records. The runtime's own records are skipped, because the catalog already holds the
+     * identities and addresses of the other members.
+     */
     @Override
     public synchronized void append(
             int ofGroup, int kind, long slotFrom, long slotTo, long round, int node, Bytes head, Bytes body)
@@ -223,7 +228,8 @@ public final class GroupStorage implements DurableStorage {
         top = Math.max(top, slotTo);
         if (slotTo == 0) {
             note(decoded(kind, head));
-            // Corruption must not destroy the record that voids old votes while leaving a mark that covers them.
+            // The Installed record invalidates old votes, so it is written again. Otherwise corruption could destroy
+            // that record but leave a ChosenUpTo record that covers the slots of those votes.
             owesInstalled |= isOpening || installed > trimmedUpTo;
         }
         if (isOpening) {
@@ -257,7 +263,10 @@ public final class GroupStorage implements DurableStorage {
         return 64L + head.length() + body.length();
     }
 
-    /** Stores only a refusal. The catalog records the required feature levels for all groups. */
+    /**
+     * Stores the requirement only if it contains a refusal, which is the reason why the group must not run here again.
+     * Feature levels need not be stored, because the catalog records the required levels for all groups.
+     */
     @Override
     public synchronized void require(Bytes few) throws StorageException {
         try {
@@ -276,7 +285,10 @@ public final class GroupStorage implements DurableStorage {
         return refusal;
     }
 
-    /** Only records the truncation point. The next sweep passes it to the storage, for all groups together. */
+    /**
+     * Only records the truncation point. The next sweep passes the truncation points of all groups to the underlying
+     * storage together.
+     */
     @Override
     public synchronized void trim(int ofGroup, long upTo, long restatedFrom, long keepBytes) {
         if (upTo > obsoleteUpTo) {
@@ -299,12 +311,12 @@ public final class GroupStorage implements DurableStorage {
         return owner;
     }
 
-    /** {@return whether a snapshot would free space and cost less than repeatedly copying a short log} */
+    /** {@return whether taking a snapshot would free space, and would cost less than copying the log in every sweep} */
     synchronized boolean wantsSnapshot() {
         return top > obsoleteUpTo && (isDamaged || bytesSinceTrim >= Math.min(READ_BYTES, snapshots.fileBytes() / 64));
     }
 
-    /** Records that part of the log is lost, so that only a snapshot can free its segments. */
+    /** Records that part of the log is lost. Such a log cannot be copied, so only a snapshot can free its segments. */
     synchronized void cannotBeCopied() {
         if (isDamaged && !hasWarned) {
             hasWarned = true;
@@ -320,8 +332,9 @@ public final class GroupStorage implements DurableStorage {
 
     /**
      * Handles a sweep (compaction) of the shared journal.
+     *
      * @param isUrgent whether recent segments must be freed too
-     * @return the last slot whose records must be copied because they retain old segments; 0 if there is none
+     * @return the last slot whose records must be copied so that old segments can be deleted; 0 if there is none
      */
     synchronized long pass(boolean isUrgent) {
         boolean holds = !isGone && (isUrgent ? top : topAtSweep) > obsoleteUpTo;
@@ -329,7 +342,9 @@ public final class GroupStorage implements DurableStorage {
         return holds ? top : 0;
     }
 
-    /** Appends again all state that belongs to no slot, and returns its approximate size in bytes. */
+    /**
+     * Appends a new copy of all state that belongs to no slot, and returns the approximate size of the copy in bytes.
+     */
     synchronized long restate() throws StorageException {
         long bytes = snapshots.restate();
         bytes += promised.equals(Ballot.ZERO) ? 0 : write(new Record.Promised(promised));
@@ -338,7 +353,7 @@ public final class GroupStorage implements DurableStorage {
         return bytes + write(new Record.ChosenUpTo(chosenUpTo));
     }
 
-    /** {@return the approximate size of the log that no snapshot covers} */
+    /** {@return the approximate size of the part of the log that no snapshot covers} */
     synchronized long logBytes() {
         return bytesSinceTrim;
     }
@@ -399,7 +414,7 @@ public final class GroupStorage implements DurableStorage {
         return journal.space();
     }
 
-    /** Detaches the stopped node. Its data is retained. */
+    /** Detaches the stopped node. The group's data is retained. */
     @Override
     public void close() {
         owner = null;

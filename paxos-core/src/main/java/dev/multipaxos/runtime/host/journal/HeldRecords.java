@@ -6,7 +6,10 @@ import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import java.io.IOException;
 import java.util.ArrayList;
 
-/** Buffers one group's votes, chosen values and corrupt ranges from host startup until the group opens. */
+/**
+ * Buffers the votes, chosen values and corrupt slot ranges that the host finds for one group at startup. They stay in
+ * the buffer until the group opens.
+ */
 final class HeldRecords {
 
     private static final long OVERHEAD_BYTES = 80;
@@ -44,7 +47,7 @@ final class HeldRecords {
         return bytes;
     }
 
-    /** {@return whether all records are buffered; if not, only the corrupt ranges are} */
+    /** {@return whether all records are buffered; if false, the buffer holds only the corrupt ranges} */
     boolean isWhole() {
         return isWhole;
     }

@@ -12,28 +12,34 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compacts the shared journal. A segment can be deleted only when no group needs it, so a sweep visits all groups. Each
- * group takes a snapshot if it has executed commands, and appends again its state that belongs to no slot. If a group
- * still needs records from before the last sweep, they are appended again too. This happens when the group has stopped,
- * lacks a quorum or cannot write a snapshot. Finally, the storage is trimmed once for all groups. On a full disk, the
- * sweep pauses until its next step fits.
+ * Compacts the shared journal in passes that are called sweeps. A segment can be deleted only when no group needs it,
+ * so a sweep visits all groups. Each group takes a snapshot if it has executed commands, and appends a new copy of the
+ * state that belongs to no slot, such as its promise. A group that has stopped, lacks a quorum or cannot write a
+ * snapshot may still need records from before the last sweep. Those records are appended again too. Finally, the
+ * storage is trimmed once for all groups. On a full disk, the sweep pauses until its next step fits.
  *
  * <p>Owned by the storage thread, which runs a small step of the sweep between two fsyncs.
  */
 final class JournalCompaction {
 
-    /** The next sweep is delayed by this many bytes of new records for each byte that the last sweep rewrote. */
+    /**
+     * For each byte that the last sweep rewrote, this many additional bytes must be appended before the next sweep
+     * begins.
+     */
     private static final int NEW_FOR_EACH_REPEATED = 4;
 
     private static final int ASKED_MAX = 256;
     private static final int STEP_BYTES = 128 << 10;
 
-    /** The approximate maximum that a group appends again, apart from its snapshot and its log. */
+    /**
+     * The approximate maximum number of bytes that a group appends again in a sweep, not counting its snapshot and its
+     * log.
+     */
     private static final int RESTATED_BYTES = 512;
 
     /**
-     * The interval between sweeps while disk space is low or the journal is corrupt. While space is low, it is also the
-     * maximum wait for a snapshot.
+     * The interval between sweeps while disk space is low or the journal is corrupt. While space is low, this is also
+     * the longest time that a sweep waits for a snapshot.
      */
     private static final long URGENT_NANOS = 10_000_000_000L;
 
@@ -46,7 +52,7 @@ final class JournalCompaction {
     private final List<GroupTrim> trims = new ArrayList<>();
     private @Nullable LogCopy copy;
     private boolean isInProgress;
-    private boolean isImpatient; // Snapshots have timed out, so this sweep does not wait for further ones.
+    private boolean isImpatient; // Snapshot requests have timed out, so this sweep waits for no more snapshots.
     private boolean wasSpaceLow; // Whether disk space was low when the last sweep began.
     private long begunPosition;
     private long askedPosition; // The journal position at the last snapshot request.
@@ -58,8 +64,9 @@ final class JournalCompaction {
 
     /**
      * Creates the sweep after the journal has been replayed.
+     *
      * @param begun runs when a sweep begins
-     * @param foundBytes the number of replayed journal bytes that no snapshot covers
+     * @param foundBytes the number of bytes in the replayed journal that no snapshot covers
      */
     JournalCompaction(SharedJournal journal, Retention retention, Runnable begun, long foundBytes, long nowNanos) {
         this.journal = journal;

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Copies a group's log to the end of the journal, a few slots at a time, so that it no longer retains old segments.
- * Only the last record of each slot is copied, so each slot's latest state is unchanged even if a crash interrupts the
- * copy. Owned by the storage thread.
+ * Copies a group's log to the end of the journal, a few slots at a time, so that the log no longer prevents the
+ * deletion of old segments. Only the last record of each slot is copied, so each slot's latest state is unchanged even
+ * if a crash interrupts the copy. Owned by the storage thread.
  */
 final class LogCopy implements DurableStorage.RecordVisitor {
 
@@ -45,7 +45,9 @@ final class LogCopy implements DurableStorage.RecordVisitor {
     /** Copies the next slots, and returns their approximate size in bytes. */
     long step() throws StorageException {
         if (part.hasUnsyncedSlots()) {
-            journal.sync(); // A later vote that is not durable cannot be read, and the copy would supersede it.
+            // A vote cannot be read until it is durable. Without this sync, the copy of an older record could supersede
+            // a newer vote.
+            journal.sync();
         }
         long readTo = journal.read(part.number(), next, lastSlot, GroupStorage.READ_BYTES, this);
         long bytes = 0;

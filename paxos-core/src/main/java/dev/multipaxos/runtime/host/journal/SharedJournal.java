@@ -17,10 +17,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage that all groups of a host share. The first group that requests a sync makes the appended records of all
- * groups durable, so the other groups need no further fsync.
+ * The storage that all groups of a host share. When one group requests a sync, the fsync makes the appended records of
+ * all groups durable, so the other groups need no further fsync.
  *
- * <p>Only the host's storage thread writes. Any thread may call the other methods.
+ * <p>Only the host's storage thread may call the methods that write. Any thread may call the other methods.
  */
 public final class SharedJournal {
 
@@ -48,9 +48,10 @@ public final class SharedJournal {
 
     /**
      * Creates the shared journal without accessing the storage. The catalog's node opens the storage later.
+     *
      * @param storage the storage that holds the journal
      * @param memoryBytes the host's memory budget. Replay may buffer this many bytes of the journal, and small
-     *     snapshots may use a quarter of it
+     *     snapshots may use a quarter of the budget
      * @param throttle limits the rate at which snapshots are sent
      * @param wake wakes the storage thread
      */
@@ -81,7 +82,7 @@ public final class SharedJournal {
 
     // ---- any thread
 
-    /** {@return whether the journal has a part with this number} */
+    /** {@return whether the journal has a part with this number} A part holds the records of one group. */
     public boolean has(int number) {
         return parts.containsKey(number);
     }
@@ -91,7 +92,7 @@ public final class SharedJournal {
         return List.copyOf(parts.keySet());
     }
 
-    /** {@return the part with this number, which is created empty if it does not exist} */
+    /** {@return the part with this number} If that part does not exist, an empty part is created. */
     public GroupStorage part(int number) {
         return parts.computeIfAbsent(number, none -> new GroupStorage(this, number));
     }
@@ -131,12 +132,15 @@ public final class SharedJournal {
         wake.run();
     }
 
-    /** {@return whether optional records of this size fit} A full disk must keep its last space for promises. */
+    /**
+     * {@return whether optional records of this size fit on the disk} On a nearly full disk, the last free space is
+     * reserved for promises.
+     */
     boolean hasSpaceFor(long bytes) {
         return appendableBytes - queuedSnapshotBytes.get() >= bytes;
     }
 
-    /** Schedules the append of a small snapshot on the storage thread, and reserves its space immediately. */
+    /** Asks the storage thread to append a small snapshot, and reserves disk space for the snapshot immediately. */
     void appendLater(long bytes, StorageTask append) {
         queuedSnapshotBytes.addAndGet(bytes);
         later(() -> {
@@ -154,7 +158,10 @@ public final class SharedJournal {
         damagedUpTo.accumulateAndGet(upTo, Math::max);
     }
 
-    /** {@return the position below which corruption was found since the last call; 0 if none was found} */
+    /**
+     * {@return a journal position that lies above all corruption found since the last call; 0 if no corruption was
+     * found}
+     */
     long takeDamage() {
         return damagedUpTo.getAndSet(0);
     }
@@ -206,7 +213,10 @@ public final class SharedJournal {
         return oldKeysEnd;
     }
 
-    /** {@return whether {@link #roll} has left segments under old keys since this was last called} */
+    /**
+     * {@return whether, since the last call of this method, {@link #roll} has left segments that use old encryption
+     * keys}
+     */
     boolean takeRolled() {
         boolean rolled = hasRolled;
         hasRolled = false;

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the shared journal once at startup. The catalog's records are applied immediately. The groups' records are
- * buffered until the catalog has identified the groups. If that needs too much memory, the longest logs are dropped
- * from the buffer and read again later.
+ * buffered until the catalog has identified the groups. If the buffer needs too much memory, the longest logs are
+ * dropped from the buffer and read again later.
  */
 final class SharedReplay implements DurableStorage.RecordVisitor {
 
@@ -63,7 +63,10 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
         }
     }
 
-    /** Returns null for a removed group. Its remaining records may lack its promise, so it must never run again. */
+    /**
+     * Returns null for a removed group. The records that remain of such a group may not include its promise, so the
+     * group must never run again.
+     */
     private @Nullable GroupStorage part(int number) {
         GroupStorage part = journal.parts().get(number);
         if (part != null) {

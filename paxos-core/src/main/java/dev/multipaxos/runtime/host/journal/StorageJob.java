@@ -33,8 +33,9 @@ public final class StorageJob implements Job {
 
     /**
      * Creates the job after the journal has been replayed.
+     *
      * @param writers the queue of groups that have records to write; the journal also uses it to wake this thread
-     * @param swept runs when a sweep begins, because the catalog must truncate its log too
+     * @param swept runs when a sweep (a compaction of the journal) begins, so that the catalog can truncate its log too
      */
     public StorageJob(
             SharedJournal journal,
@@ -90,7 +91,8 @@ public final class StorageJob implements Job {
     public void write() throws StorageException {
         writingSinceNanos = time.nanoTime() | 1;
         isIdle = false;
-        // The tasks run first, because a group submits its trim before it reports its snapshot as done.
+        // A group submits its trim before it reports its snapshot as done. The tasks, which include these reports, run
+        // first, so that the trim of every reported snapshot is among the writes that follow.
         journal.runStorageTasks();
         writers.poll(taken);
         for (JournalJob group : taken) {
@@ -98,7 +100,7 @@ public final class StorageJob implements Job {
         }
     }
 
-    /** Makes the appended records durable if a group waits for that, and notifies the groups. */
+    /** Makes the appended records durable if any group has requested a sync, and notifies the groups. */
     public void sync() throws StorageException {
         for (JournalJob group : taken) {
             group.sync();
@@ -135,7 +137,8 @@ public final class StorageJob implements Job {
     }
 
     /**
-     * Makes all records durable, and notifies the storage that it is idle. Called repeatedly while there is no work.
+     * Makes all records durable, and notifies the storage that there are no writes. Called repeatedly while there is no
+     * work.
      */
     public void idle() throws StorageException {
         writingSinceNanos = time.nanoTime() | 1;

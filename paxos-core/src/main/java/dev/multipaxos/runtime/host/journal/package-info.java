@@ -1,4 +1,7 @@
-/** The shared journal of a host: each group's part of it, the small snapshots stored in it, and its compaction. */
+/**
+ * The shared journal of a host. This package manages each group's part of the journal, stores small snapshots in the
+ * journal, and compacts the journal.
+ */
 @NullMarked
 package dev.multipaxos.runtime.host.journal;
 

@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes the futures of a client's calls, which runs the application's callbacks. The event loop does this itself,
- * because a handoff to another thread would cost more than all the other work. While it runs callbacks, other threads
- * may access the calls. A watchdog thread handles a callback that blocks: it fails the calls whose deadline passes, and
- * starts another thread to run the remaining callbacks ({@code docs/decisions/0031}).
+ * Completes the futures of a client's calls, and thereby runs the application's callbacks. The event loop completes the
+ * futures itself, because a handoff to another thread would cost more than all the other work. While the event loop
+ * runs callbacks, other threads may access the calls. If a callback blocks, a watchdog thread fails the calls whose
+ * deadline passes, and starts another thread to run the remaining callbacks ({@code docs/decisions/0031}).
  */
 public final class Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
@@ -47,12 +47,13 @@ public final class Callbacks {
     private final AtomicLong taken = new AtomicLong();
     private final AtomicBoolean watched = new AtomicBoolean();
     private final ThreadPoolExecutor threads;
-    private final List<Thread> createdThreads = new CopyOnWriteArrayList<>(); // the threads created for that pool
+    private final List<Thread> createdThreads = new CopyOnWriteArrayList<>(); // the threads of the `threads` pool
     private volatile @Nullable Thread loopThread;
     private volatile boolean finished;
 
     /**
      * Creates an instance with no pending callbacks.
+     *
      * @param loop the client's event loop
      * @param anyOpen returns whether any call is pending; may be called from any thread
      * @param expire fails the calls whose deadline has passed; called with the {@code calls} lock held
@@ -95,7 +96,7 @@ public final class Callbacks {
 
     /**
      * Runs the callbacks of the finished calls. This must be the last action of an event loop task, because other
-     * threads may change the pending calls in the meantime.
+     * threads may change the pending calls while the callbacks run.
      */
     public void run() {
         if (!ended.isEmpty()) {
@@ -110,7 +111,7 @@ public final class Callbacks {
 
     /** Runs the queued callbacks on the current thread, possibly concurrently with the event loop. */
     public void serve() {
-        boolean interrupted = Thread.interrupted(); // the thread that closes the client keeps its own flag
+        boolean interrupted = Thread.interrupted(); // restored below, for the thread that closes the client
         for (Ended call = ended.poll(); call != null; call = ended.poll()) {
             taken.lazySet(taken.get() + 1); // A lost update is harmless, because the watchdog only checks for a change.
             try {
@@ -118,7 +119,7 @@ public final class Callbacks {
             } catch (Throwable thrown) { // for example from a codec
                 LOG.warn("a callback threw", thrown);
             }
-            Thread.interrupted(); // a flag that one callback leaves set must not fail the next one
+            Thread.interrupted(); // one callback's interrupt flag must not make the next callback fail
         }
         if (interrupted) {
             Thread.currentThread().interrupt();
@@ -135,7 +136,9 @@ public final class Callbacks {
         }
     }
 
-    /** {@return whether a thread accepted the task} The machine may be unable to create another thread. */
+    /**
+     * {@return whether a thread accepted the task} The task is rejected if the machine cannot create another thread.
+     */
     private boolean tryExecute(Runnable work) {
         try {
             threads.execute(work);
@@ -181,6 +184,7 @@ public final class Callbacks {
 
     /**
      * Waits for the event loop and the callback threads to terminate. Must not be called from any of these threads.
+     *
      * @param endLoop shuts down the event loop and waits for its termination
      */
     void close(Runnable endLoop) {

@@ -10,8 +10,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's call, which is also its future. A call ends exactly once, and later responses are ignored. All state
- * except the future is guarded by the lock on the client's calls, which the event loop nearly always holds.
+ * A client's call. The same object serves as the call's future. A call ends exactly once, and later responses are
+ * ignored. All state except the future is guarded by the lock on the client's calls. The event loop nearly always holds
+ * that lock.
+ *
  * @param <R> the result type
  */
 public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callbacks.Ended {
@@ -36,7 +38,7 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
     private long frame;
     /** Whether the call is in flight. If not, it must be sent or resent. */
     private boolean inFlight;
-    /** The number of submissions that were not refused. While it is 0, the call cannot take effect. */
+    /** The number of submissions that were not refused. While this number is 0, the call cannot take effect. */
     private int submissions;
 
     private int tries;
@@ -114,7 +116,10 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
         return submissions;
     }
 
-    /** A member has reported that a watched result is unchanged, so the next request is not a retry. */
+    /**
+     * Resets the number of tries after a member has reported that a watched result is unchanged. The next request is
+     * then not counted as a retry.
+     */
     void resetTries() {
         tries = 0;
     }
@@ -145,9 +150,10 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
 
     /**
      * Ends the call with a result.
+     *
      * @param encoded the encoded result
-     * @param slot a member that has executed this slot has a state at least as new as the result; 0 if the server runs
-     *     an earlier version that does not report the slot
+     * @param slot the slot that the server reported with the result. Any member that has executed this slot has a state
+     *     at least as new as the result. The slot is 0 if the server runs an earlier version that does not report it
      */
     void succeed(Bytes encoded, long slot) {
         if (!ended) {
@@ -171,7 +177,10 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
         callbacks.add(this);
     }
 
-    /** The call counts against the client's limits until now, which bounds the queue of pending callbacks. */
+    /**
+     * A call counts against the client's limits until this method runs, so those limits also bound the queue of pending
+     * callbacks.
+     */
     @Override
     public void completeFuture() {
         budget.leave(payload.length());
@@ -195,7 +204,7 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
         try {
             return answers.decode(encoded);
         } finally {
-            Thread.interrupted(); // The codec may have left the flag set, which would fail the callback.
+            Thread.interrupted(); // The codec may have set the interrupt flag, which would fail the callback.
         }
     }
 }

@@ -110,7 +110,10 @@ public final class ClientChange extends MembersCall<Set<Integer>> implements Mem
         advance(new Progress(Stage.WAITING, node, 0, why));
     }
 
-    /** Updates the progress. After the change is proposed, a report from a lagging member cannot lower the stage. */
+    /**
+     * Updates the progress. After the change is proposed, a report from a lagging member cannot move the progress back
+     * to an earlier stage.
+     */
     private void advance(Progress now) {
         if (!proposed || now.stage().compareTo(progress.stage()) >= 0) {
             progress = now;

@@ -8,8 +8,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The future of a client call, and of the stages chained to it. The client's event loop reads the responses, so
- * blocking on this future from that thread fails immediately, with a message that explains the fix.
+ * The future of a client call, and of the stages chained to it. The client's event loop reads the responses, so it
+ * would wait forever if it blocked on this future. An attempt to block on that thread therefore fails immediately, with
+ * a message that explains the fix.
  *
  * @param <T> the result type
  */

@@ -16,7 +16,10 @@ public final class ClientRequestBudget {
         this.bytesMax = bytesMax;
     }
 
-    /** {@return whether capacity was reserved for the call} The caller must release it with {@link #leave}. */
+    /**
+     * {@return whether capacity was reserved for the call} The caller must release reserved capacity with {@link
+     * #leave}.
+     */
     public boolean enter(int callBytes) {
         if (calls.incrementAndGet() > callsMax) {
             calls.decrementAndGet();

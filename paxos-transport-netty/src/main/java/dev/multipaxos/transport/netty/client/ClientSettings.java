@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param servers the initial server addresses
  * @param group the group id
  * @param frameBytesMax the maximum frame size
- * @param connectDeadline the timeout for connecting, and again for the handshake
+ * @param connectDeadline the timeout for connecting; the handshake has a separate timeout of the same length
  * @param retryInterval how long the client waits for a response before it tries another server
  * @param keepAliveInterval how long a session may be idle before the client sends a keep-alive
  * @param certificates the TLS context, or null for plaintext

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lets application threads wake a client's event loop for new calls and shut it down. Thread-safe. */
+/**
+ * Lets application threads wake a client's event loop when there are new calls, and lets them shut the loop down.
+ * Thread-safe.
+ */
 public final class ClientThread {
 
     /** The operations that the event loop runs. */
@@ -52,8 +55,8 @@ public final class ClientThread {
     private volatile boolean closed;
 
     /**
-     * Creates the wrapper. {@code handOver} passes all submitted calls to {@code work}, and {@code failSubmitted} fails
-     * them and may run on any thread.
+     * Creates the wrapper. {@code handOver} passes all submitted calls to {@code work}. {@code failSubmitted} fails all
+     * submitted calls, and may run on any thread.
      */
     public ClientThread(
             ClientSettings settings,
@@ -96,7 +99,7 @@ public final class ClientThread {
         }
     }
 
-    /** Passes all submitted calls to the event loop. Calls submitted during the flush go out with the next one. */
+    /** Passes all submitted calls to the event loop. Calls submitted during the flush are sent by the next flush. */
     private void onSubmitted() {
         handOverPending.set(false);
         handOver.run();
@@ -105,7 +108,10 @@ public final class ClientThread {
         callbacks.run();
     }
 
-    /** Fails calls on behalf of the loop while it is in a callback, which may be waiting for any of those calls. */
+    /**
+     * Fails calls on behalf of the event loop while the loop is in a callback. That callback may be waiting for one of
+     * these calls.
+     */
     public void endInPlaceOfLoop(boolean all) {
         handOver.run();
         if (all) {

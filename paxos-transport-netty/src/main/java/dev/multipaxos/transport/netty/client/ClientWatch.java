@@ -14,8 +14,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A client's watch, implemented as a series of long-polling queries. The member responds to each query when the result
- * differs from the previous one. A bookmark ensures that no result is older than the previous one, whichever member
- * serves it.
+ * differs from the previous result. A bookmark ensures that no result is older than the previous result, whichever
+ * member serves the query.
+ *
  * @param <R> the result type
  */
 public final class ClientWatch<R> implements Watch {
@@ -27,6 +28,7 @@ public final class ClientWatch<R> implements Watch {
     public interface Asker<R> {
         /**
          * Creates a call without sending it.
+         *
          * @param seen the watch's bookmark, which the response advances
          * @param known the digest of the previous result
          * @return the call; null if the client has reached its limit of pending calls

@@ -20,9 +20,10 @@ import org.slf4j.LoggerFactory;
 /**
  * A client's pending commands, and the session that assigns their sequence numbers. A command waits until it has a
  * number. It may then be sent any number of times with that number, and is executed at most once. Two commands never
- * share a number, and a command gets a new number only if it never reached a slot with the old one.
+ * share a number, and a command gets a new number only if it was never placed in a slot under its old number.
  *
  * Owned by one event loop.
+ *
  * @param <R> the result type
  */
 public final class CommandCalls<R> {
@@ -50,7 +51,7 @@ public final class CommandCalls<R> {
     /** The frame in which that keep-alive is in flight; 0 if it has to be sent. */
     private long renewalFrame;
 
-    /** Describes the full disk if that was why the last frame was refused; otherwise empty. */
+    /** If the last frame was refused because a disk is full, a description of that disk; otherwise empty. */
     private String diskFull = "";
 
     private @Nullable Runnable onSessionClosed;
@@ -139,7 +140,10 @@ public final class CommandCalls<R> {
         return session.isOpen() && session.isSilent(now, idleNanos);
     }
 
-    /** Makes {@link #send} send a keep-alive, and retry it like a command until the cluster has used the session. */
+    /**
+     * Requests a keep-alive, which {@link #send} will send. The keep-alive is retried like a command until a response
+     * shows that the cluster has seen activity in the session.
+     */
     public void renew() {
         renewing = session.isOpen();
         renewalFrame = 0;
@@ -299,8 +303,8 @@ public final class CommandCalls<R> {
     }
 
     /**
-     * Handles the session's expiry. Submitted commands fail, and commands that never reached a slot move to the next
-     * session.
+     * Handles the session's expiry. Commands that may have reached a slot fail. Commands that were never sent, or were
+     * refused every time, move to the next session.
      */
     private void endSession() {
         resend = false;
@@ -327,7 +331,8 @@ public final class CommandCalls<R> {
 
     /**
      * Handles a refused frame, none of whose commands took effect.
-     * @param full describes the full disk if that was the reason; otherwise empty
+     *
+     * @param full if the frame was refused because a disk is full, a description of that disk; otherwise empty
      */
     public void onRefused(long frame, String full) {
         if (refused(frame)) {
@@ -351,7 +356,9 @@ public final class CommandCalls<R> {
                                 + " free space reachable");
     }
 
-    /** Fails with {@link #refusal} the commands that were never sent or were refused every time. */
+    /**
+     * Fails the commands that were never sent or were refused every time. The exception comes from {@link #refusal}.
+     */
     public void failRefused() {
         endRenewal();
         removeIf(call -> {

@@ -4,15 +4,15 @@ import dev.multipaxos.wire.InstanceId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link InstanceId} of the cluster that a client has used. Session ids and slots repeat in a cluster that was
- * bootstrapped again with the same configuration, so the client must not continue there. Shared by all connections of
- * the client, and owned by its event loop.
+ * The {@link InstanceId} of the cluster that a client has used. A cluster that is bootstrapped again with the same
+ * configuration reuses the old cluster's session ids and slots, so the client must not continue with the new cluster.
+ * This object is shared by all connections of the client, and is owned by the client's event loop.
  */
 final class KnownInstance {
 
     private long instanceId = InstanceId.UNKNOWN;
 
-    /** Records the id that a server has reported, unless one is known already. */
+    /** Records the id that a server has reported, unless an id is already known. */
     void learn(long reported) {
         if (!InstanceId.isKnown(instanceId)) {
             instanceId = reported;

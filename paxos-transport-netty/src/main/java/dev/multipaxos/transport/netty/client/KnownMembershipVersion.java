@@ -4,14 +4,14 @@ import dev.multipaxos.wire.client.ClientMessage;
 
 /**
  * The latest membership version that any member has reported to a client. A member with an older version may be
- * lagging, or may belong to a cluster that an old command line bootstrapped again on empty directories. Either way it
- * cannot report the latest writes. Owned by the client's event loop.
+ * lagging. It may also belong to a second cluster, which was bootstrapped when an old command line was run again on
+ * empty directories. In both cases, the member cannot report the latest writes. Owned by the client's event loop.
  */
 public final class KnownMembershipVersion {
 
     /** The state shared by all connections of a client. */
     private static final class LatestMembership {
-        /** The version in the latest description, or 0 before the first change. */
+        /** The highest membership version that a member has reported, or 0 before the first membership change. */
         private long version;
 
         private long first;
@@ -40,7 +40,10 @@ public final class KnownMembershipVersion {
         behind = !knowsChanges && latest.version > 0;
     }
 
-    /** Records the connected member's description. Returns whether it can be in the same cluster as earlier ones. */
+    /**
+     * Records the connected member's description of the membership. Returns whether this member can belong to the same
+     * cluster as the members that sent earlier descriptions.
+     */
     public boolean onDescription(ClientMessage.Description description) {
         if (latest.first != 0 && description.firstChange() != 0 && description.firstChange() != latest.first) {
             return false;

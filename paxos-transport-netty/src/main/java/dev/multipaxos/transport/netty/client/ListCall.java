@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 /** A client's pending request for the list of members. */
 public final class ListCall extends MembersCall<MemberList> {
 
-    /** How long the call waits for an election before it returns the view of a member that knows no leader. */
+    /**
+     * How long the call waits for an election if the member knows no leader. After this time, the call returns that
+     * member's own view.
+     */
     private static final long ELECTION_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final long id;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client's pending membership calls. A leader forgets a change request that is not repeated, so the request is resent
- * periodically until it has taken effect or never will.
+ * periodically until the change has taken effect or can no longer take effect.
  *
  * Owned by one event loop.
  */

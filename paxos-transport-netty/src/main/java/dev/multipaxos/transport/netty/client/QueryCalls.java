@@ -16,11 +16,12 @@ import java.util.stream.Stream;
  * A client's pending queries. Queries have no side effects, so each attempt has its own id and needs no deduplication.
  *
  * Owned by one event loop.
+ *
  * @param <R> the result type
  */
 public final class QueryCalls<R> {
 
-    /** The extra time allowed for the response to a watch query, which a member may hold for up to 5 s. */
+    /** The extra time allowed for the response to a watch query. A member may delay that response for up to 5 s. */
     private static final long WATCH_NANOS = 6_000_000_000L;
 
     private static final int RETRY_FACTOR_MAX = 256;
@@ -65,16 +66,16 @@ public final class QueryCalls<R> {
     }
 
     /**
-     * Falls back to a linearizable read if the member's version would ignore the terms. A linearizable read satisfies
-     * every weaker guarantee.
+     * Falls back to a linearizable read if the member runs a library version that would ignore the requested freshness.
+     * A linearizable read satisfies every weaker guarantee.
      */
     private ReadTerms known(ReadTerms terms) {
         return link.knowsReads() || !terms.isOfLevelReads() ? terms : new ReadTerms(Guarantee.LINEARIZABLE);
     }
 
     /**
-     * {@return whether any query has timed out} A query's timeout doubles with each attempt, so that a query that no
-     * member can serve does not keep disrupting the others.
+     * {@return whether any query has timed out} A query's timeout doubles with each attempt. Otherwise a query that no
+     * member can serve would keep disrupting the other queries.
      */
     public boolean hasTimedOut(long now, long retryNanos) {
         for (ClientCall<R> query : inFlight.values()) {
@@ -86,13 +87,13 @@ public final class QueryCalls<R> {
         return false;
     }
 
-    /** {@return whether any query has spent half of its time on its first attempt} */
+    /** {@return whether any query is still on its first attempt and has used up half of the time until its deadline} */
     public boolean isHalfOver(long now) {
         return inFlight.values().stream()
                 .anyMatch(query -> query.tries() == 1 && now - query.sentNanos() > query.deadlineNanos - now);
     }
 
-    /** {@return whether the query in a frame is in flight} */
+    /** {@return whether the query that was sent in the given frame is still in flight} */
     public boolean isInFlight(long frame) {
         return inFlight.containsKey(frame);
     }

@@ -1,6 +1,8 @@
 package dev.multipaxos.transport.netty.client;
 
-/** The link to the member that serves a client's calls, as seen by those calls. Owned by one event loop. */
+/**
+ * The interface through which a client's calls use the link to the member that serves them. Owned by one event loop.
+ */
 public interface Route {
 
     boolean isConnected();
@@ -8,7 +10,7 @@ public interface Route {
     /** {@return whether the member supports leaderless reads and reads with bounded staleness} */
     boolean knowsReads();
 
-    /** Records a response, so that the next failure counts as the first. */
+    /** Records a response, and thereby resets the count of consecutive failures. */
     void progress();
 
     /** Backs off briefly because the member is not ready. */

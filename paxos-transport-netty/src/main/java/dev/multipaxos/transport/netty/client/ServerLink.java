@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A client's connection to the presumed leader. Whenever the connection is lost or abandoned, the link reconnects to
- * the same or another member. It also tracks the backoff during which no requests should be sent.
+ * the same or another member. The link also tracks the backoff during which no requests should be sent.
  *
  * Owned by one event loop.
  */
@@ -56,6 +56,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
 
         /**
          * Selects a server, possibly asynchronously.
+         *
          * @param servers the known servers
          * @param chosen receives the selected server on the event loop
          */
@@ -76,9 +77,9 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     private final User user;
     private final Choice choice;
 
-    /** The most recently opened connection, admitted or not, until it is closed. */
+    /** The most recently opened connection, whether or not its handshake has completed; null after it is closed. */
     private @Nullable ServerConnection opened;
-    /** The same connection, from its admission until it is lost or abandoned. */
+    /** The connection in {@link #opened}, from the end of its handshake until it is lost or abandoned. */
     private @Nullable ServerConnection admitted;
 
     private int node;
@@ -139,8 +140,8 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     }
 
     /**
-     * {@return whether that member supports membership requests} An earlier version closes the connection when it
-     * receives one.
+     * {@return whether the connected member supports membership requests} A member that runs an earlier version closes
+     * the connection when it receives such a request.
      */
     public boolean knowsChanges() {
         return knowsChanges;

@@ -27,8 +27,8 @@ public final class Servers {
     private final List<HostPort> seeds;
     private List<HostPort> known;
     /**
-     * The servers that recently failed, and until when redirects to them are ignored. Followers keep reporting a dead
-     * leader until they elect a new one.
+     * Maps each server that recently failed to the time until which redirects to it are ignored. Such redirects occur
+     * because followers keep reporting a dead leader until they elect a new leader.
      */
     private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
 
@@ -53,7 +53,8 @@ public final class Servers {
     }
 
     /**
-     * Records a redirect to the leader. Returns true if the leader will be tried next, or false if it recently failed.
+     * Records a redirect to the leader. Returns true if the leader will be tried next, or false if the leader recently
+     * failed.
      */
     public boolean prefer(HostPort address) {
         if (isAvoided(address)) {
@@ -80,8 +81,8 @@ public final class Servers {
 
     /**
      * {@return the server to connect to now} A redirect is followed only once, because it may be wrong. Members may
-     * also redirect to each other in a cycle, so after as many consecutive redirects as there are servers, the next
-     * server in the rotation is chosen.
+     * also redirect to each other in a cycle. Therefore, when the number of consecutive redirects exceeds the number of
+     * servers, the next server in the rotation is chosen instead.
      */
     public HostPort choose() {
         HostPort preferred = leader;
@@ -94,7 +95,7 @@ public final class Servers {
         for (int i = 0; i < known.size() && isAvoided(known.get(turn)); i++) {
             turn = (turn + 1) % known.size();
         }
-        return known.get(turn); // the next server that has not recently failed, or simply the next if all have
+        return known.get(turn); // Recently failed servers were skipped, unless all servers have failed.
     }
 
     /** Resets the backoff after a successful response. */
@@ -124,7 +125,7 @@ public final class Servers {
 
     /**
      * Records a failure and returns the backoff: zero after the first failure, then growing up to {@link
-     * #PAUSE_NANOS_MAX}. It stays short if the leader is known.
+     * #PAUSE_NANOS_MAX}. The backoff stays short if the leader is known.
      */
     long pauseNanos() {
         int before = failures++;

@@ -30,7 +30,10 @@ public final class SubmitFrames {
                 writeQueue.offer(ClientCodec.head(message), ClientCodec.body(message)) == WriteQueue.Offer.QUEUED;
     }
 
-    /** Creates frames for several groups, with ids that never repeat. {@link #sendTo} sets their destination. */
+    /**
+     * Creates an instance that several groups can share. Its frame ids never repeat. {@link #sendTo} sets the
+     * destination of the frames.
+     */
     public SubmitFrames(int frameBytesMax) {
         this.commandsBytesMax = Math.min(COMMANDS_BYTES_MAX, frameBytesMax - HEAD_BYTES_MAX);
     }
@@ -80,7 +83,10 @@ public final class SubmitFrames {
         return queue.test(message);
     }
 
-    /** Sets the destination of subsequent frames. It must copy them and return whether it had capacity. */
+    /**
+     * Sets the destination of subsequent frames. The destination must copy each frame and return whether it had room
+     * for the frame.
+     */
     public void sendTo(Predicate<ClientMessage> other) {
         queue = other;
     }

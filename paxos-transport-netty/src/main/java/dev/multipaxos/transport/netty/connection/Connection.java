@@ -33,11 +33,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The base class of inbound and outbound connections, from the handshake to the close. All methods run on the
- * connection's event loop.
+ * The base class of inbound and outbound connections. It manages a connection from the handshake until the connection
+ * is closed. All methods run on the connection's event loop.
  *
- * Until {@link #admit} is called, only a hello or a refusal is accepted, and the handshake deadline applies. Any error,
- * including an exception from the layer above, closes only this connection.
+ * Until {@link #admit} is called, only a hello (the handshake frame) or a refusal is accepted, and the handshake
+ * deadline applies. Any error, including an exception from the layer above, closes only this connection.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public abstract class Connection extends ChannelInboundHandlerAdapter {
@@ -59,7 +59,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     private boolean sendsPings;
     private int silentIntervals;
     private @Nullable Object waiting; // the head of the outbound buffer one interval ago
-    private long waitingProgress; // the bytes of that message that had been written then
+    private long waitingProgress; // how many bytes of `waiting` had been written by then
     private @Nullable Certificates certificates; // null if the connection starts in plaintext
     private boolean isOutboundTls;
     private @Nullable CertificateNames names; // from the peer's certificate; null without one
@@ -75,8 +75,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     public void onOpen(ChannelHandlerContext context) {}
 
     /**
-     * Called when the peer appears not to use TLS. Returns true if this is not an error, because the next attempt will
-     * use plaintext.
+     * Called when the peer appears not to use TLS. Returns true if the next attempt will use plaintext. In that case
+     * the failure is not reported as an error.
      */
     public boolean fallsBackToPlaintext() {
         return false;
@@ -89,12 +89,14 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
 
     /**
      * Handles the peer's first frame. Must call {@link #admit} or {@link #refuse}.
+     *
      * @param kind the frame kind, which identifies the purpose of the connection
      */
     public abstract void onHello(ChannelHandlerContext context, Bytes hello, byte kind) throws FrameException;
 
     /**
      * Handles a pong, which shows that the peer is alive.
+     *
      * @param kind one byte with the highest frame kind that the peer accepts; empty if the pong does not announce it
      */
     public void onPong(Bytes kind) {}
@@ -110,6 +112,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
 
     /**
      * Called once when the connection is closed, if it was ever open.
+     *
      * @param wasAdmitted whether the connection had been admitted
      */
     public abstract void onClosed(Channel channel, boolean wasAdmitted);
@@ -158,12 +161,15 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         closing(context.channel());
         ChannelFuture written =
                 context.writeAndFlush(Frame.encode(context.alloc(), Frame.REFUSED, Bytes.utf8(clipped(reason))));
-        if (!isOutboundTls) { // A peer still in its TLS handshake would discard the refusal on a close.
+        if (!isOutboundTls) { // Over TLS, a close could make a peer that is still in its handshake discard the refusal.
             written.addListener(ChannelFutureListener.CLOSE);
         }
     }
 
-    /** Refuses by sending a hello for the peer to evaluate, and closes. Further inbound frames are ignored. */
+    /**
+     * Refuses the connection, but first sends a hello that the peer can evaluate. Then closes the connection. Further
+     * inbound frames are ignored.
+     */
     public final void refuse(ChannelHandlerContext context, Bytes answer) {
         closing(context.channel());
         context.writeAndFlush(Frame.encode(context.alloc(), Frame.HELLO, answer))
@@ -176,7 +182,10 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         channel.writeAndFlush(channel.alloc().buffer(0)).addListener(ChannelFutureListener.CLOSE);
     }
 
-    /** Limits the final writes to the handshake timeout, so that a peer that does not read cannot delay the close. */
+    /**
+     * Gives the final writes only as much time as the handshake timeout. Otherwise a peer that does not read could
+     * delay the close indefinitely.
+     */
     private void closing(Channel channel) {
         closing = true;
         cancel(deadline);
@@ -214,8 +223,9 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether queued outbound data has made progress since the last call. If so, the peer is reading, however
-     * slowly, and cannot send a pong until it reaches the ping. A half-open connection soon stops making progress.
+     * Returns whether queued outbound data has made progress since the last call. Progress shows that the peer is alive
+     * and reading, however slowly. Such a peer cannot send a pong until it has read the data that was queued before the
+     * ping. A half-open connection soon stops making progress.
      */
     private boolean isBeingRead(Channel channel) {
         ChannelOutboundBuffer queue = channel.unsafe().outboundBuffer();
@@ -237,7 +247,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * {@return the refusal reason without the local port, which the peer includes and which differs on each attempt}
+     * {@return the refusal reason without the local port} The peer includes this port in the reason, and the port
+     * differs on each attempt.
      */
     public static String withoutLocalPort(@Nullable Channel outbound, String reason) {
         return outbound != null && outbound.localAddress() instanceof InetSocketAddress own

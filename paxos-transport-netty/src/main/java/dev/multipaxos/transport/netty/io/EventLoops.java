@@ -54,10 +54,11 @@ public final class EventLoops implements AutoCloseable {
 
     /**
      * Creates the event loops without starting a thread.
-     * @param logLevel the level at which to log the socket implementation, which matters to a member's operator but not
-     *     to a client's
+     *
+     * @param logLevel the level at which to log the choice of socket implementation. This choice matters to the
+     *     operator of a member, but not to the operator of a client
      */
-    // Uses the event loop groups of Netty 4.1. In 4.2 they are deprecated, but run the same loop as their replacement.
+    // Uses the event loop groups of Netty 4.1. They are deprecated in 4.2, but run the same loop as their replacement.
     @SuppressWarnings("deprecation")
     public EventLoops(int threads, boolean nativeEpoll, String threadNames, Level logLevel) {
         String whyNio = whyNotEpoll(nativeEpoll);
@@ -73,8 +74,8 @@ public final class EventLoops implements AutoCloseable {
             started.add(thread);
             return thread;
         };
-        // A conditional expression would have a type that only Netty 4.2 knows, and javac 25 writes that into the
-        // class.
+        // This must stay an if statement. A conditional expression would have a type that exists only in Netty 4.2, and
+        // javac 25 writes that type into the class file.
         if (epoll) {
             group = new EpollEventLoopGroup(threads, factory);
         } else {
@@ -93,7 +94,10 @@ public final class EventLoops implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** {@return the time by which these loops schedule tasks, in nanoseconds from an arbitrary origin} */
+    /**
+     * {@return the current time on the clock that these loops use for scheduling, in nanoseconds from an arbitrary
+     * origin}
+     */
     public long nanoTime() {
         return clock.getAsLong();
     }
@@ -170,7 +174,9 @@ public final class EventLoops implements AutoCloseable {
 
     /**
      * Checks that the calling thread is not one of the event loops.
-     * @throws IllegalStateException if it is, because it would wait for its own termination
+     *
+     * @throws IllegalStateException if the calling thread is an event loop, which would otherwise wait for its own
+     *     termination
      */
     public void checkOutside() {
         group.forEach(loop -> {

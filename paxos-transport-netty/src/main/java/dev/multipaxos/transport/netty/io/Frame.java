@@ -26,13 +26,16 @@ public record Frame(byte kind, Bytes body) {
     /** A liveness check, sent by the side that opened the connection. */
     public static final byte PING = 4;
     /**
-     * The response to a ping. A node also sends one unsolicited after its hello, with a one-byte body: the highest
-     * frame kind that it supports.
+     * The response to a ping. A node also sends an unsolicited pong after its hello. The body of that pong is one byte,
+     * which gives the highest frame kind that the node supports.
      */
     public static final byte PONG = 5;
     /** The hello of a connection that carries bulk data. */
     public static final byte BULK_HELLO = 6;
-    /** The hello of a connection that carries long frames, so that they do not delay short ones. */
+    /**
+     * The hello of a connection that carries long frames. Long frames have their own connection so that they do not
+     * delay short frames.
+     */
     public static final byte LONG_HELLO = 7;
 
     /**

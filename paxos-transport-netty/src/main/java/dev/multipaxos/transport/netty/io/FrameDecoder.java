@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Splits the byte stream into {@link Frame}s. The length field never drives an allocation: the decoder first checks it
- * against the limit and then buffers only bytes that have arrived. The body is copied once, from Netty's buffer into
- * its own array, because the layer above retains it.
+ * Splits the byte stream into {@link Frame}s. Memory is never allocated on the basis of the length field alone: the
+ * decoder first checks the length against the limit, and then buffers only bytes that have arrived. The layer above
+ * retains the body, so the body is copied once, from Netty's buffer into a new array.
  *
- * <p>Netty's {@code LengthFieldBasedFrameDecoder} does not fit: the limit rises after the handshake, and an oversized
- * frame must be reported and close the connection instead of being skipped.
+ * <p>Netty's {@code LengthFieldBasedFrameDecoder} is unsuitable for two reasons. First, the limit rises after the
+ * handshake. Second, an oversized frame must not be skipped: it must be reported, and the connection must be closed.
  */
 public final class FrameDecoder extends ByteToMessageDecoder {
 
@@ -96,8 +96,9 @@ public final class FrameDecoder extends ByteToMessageDecoder {
     }
 
     /**
-     * {@return whether the bytes start a TLS handshake} Read as a frame, the same bytes would announce 350 MiB before
-     * the hello, so the two cannot be confused.
+     * {@return whether the bytes start a TLS handshake} If these bytes were read as a frame's length field, they would
+     * announce about 350 MiB, which is far above the limit for a hello. A TLS handshake therefore cannot be confused
+     * with a valid frame.
      *
      * @param in at least two bytes
      */

@@ -2,7 +2,7 @@ package dev.multipaxos.transport.netty.io;
 
 import java.io.IOException;
 
-/** A protocol violation that closes the connection. The message names the violated rule. */
+/** A protocol violation that closes the connection. The message states which rule was violated. */
 public final class FrameException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -15,7 +15,8 @@ public final class FrameException extends IOException {
     /**
      * Creates the exception.
      *
-     * @param message the violation, worded to follow the name of the remote side
+     * @param message describes the violation; it has no subject, because the name of the remote side is put in front of
+     *     it
      * @param sendToPeer whether to send the message to the remote side even if it was not admitted
      */
     FrameException(String message, boolean sendToPeer) {

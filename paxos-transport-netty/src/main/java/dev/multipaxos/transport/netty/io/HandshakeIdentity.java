@@ -5,7 +5,10 @@ import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 
-/** Extracts from a hello the identity that the certificate must prove. The layer above handles the other fields. */
+/**
+ * Reads the identity that a hello claims. The sender's certificate must prove this identity. The layer above handles
+ * the other fields.
+ */
 public final class HandshakeIdentity {
 
     private HandshakeIdentity() {}
@@ -15,7 +18,7 @@ public final class HandshakeIdentity {
         try {
             return HelloCodec.decode(hello) instanceof Hello.Member member ? member.from() : 0;
         } catch (WireException e) {
-            return 0; // the layer above either rejects it, or understands the format and reports the node id
+            return 0; // the layer above either rejects the hello, or can read it and reports the node id
         }
     }
 }

@@ -6,7 +6,9 @@ import java.util.Locale;
 
 /**
  * A network address whose host name is not yet resolved.
- * @param host a name or a literal address in lower case; an IPv6 literal has no brackets and keeps its zone, if any
+ *
+ * @param host a name or a literal address, both in lower case; an IPv6 literal has no brackets and keeps its zone, if
+ *     any
  * @param port 0 to 65,535; 0 is valid only for binding
  */
 public record HostPort(String host, int port) {
@@ -15,6 +17,7 @@ public record HostPort(String host, int port) {
 
     /**
      * Parses {@code host:port}. Surrounding whitespace is ignored, and the host is case-insensitive.
+     *
      * @throws IllegalArgumentException if the address is malformed; the message describes the problem
      */
     public static HostPort parse(String given) {
@@ -67,6 +70,7 @@ public record HostPort(String host, int port) {
 
     /**
      * Parses the {@code host:port} of a remote address.
+     *
      * @throws IllegalArgumentException if the address is malformed or the port is 0
      */
     public static HostPort parseRemote(String text) {

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that the application's Netty is 4.1 or 4.2, complete, and of a single version. This class references no Netty
- * class, because Netty may be missing.
+ * Checks the application's Netty: it should be version 4.1 or 4.2, no artifact should be missing, and all artifacts
+ * should have the same version. This class references no Netty class, because Netty may be missing.
  */
 public final class NettyVersion {
 
@@ -23,9 +23,9 @@ public final class NettyVersion {
     /**
      * A Netty artifact.
      *
-     * @param example a class of the artifact that depends on no other artifact
-     * @param inner whether it works only with its own release line; the other artifacts also work with inner artifacts
-     *     of a later line
+     * @param example the name of a class in this artifact; the class must not depend on any other artifact
+     * @param inner whether the artifact works only with artifacts of its own release line (4.1 or 4.2). An artifact
+     *     that is not inner also works with inner artifacts of a later line
      */
     record Artifact(String id, String example, boolean inner) {}
 
@@ -45,7 +45,8 @@ public final class NettyVersion {
     /**
      * Checks that the transport can run with the available Netty.
      *
-     * @throws IOException if it cannot; the message names the versions found, the versions required and the fix
+     * @throws IOException if the transport cannot run; the message gives the versions found, the versions required and
+     *     the fix
      */
     public static void check() throws IOException {
         List<String> missing = new ArrayList<>();

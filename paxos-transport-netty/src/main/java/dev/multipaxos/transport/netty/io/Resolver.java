@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resolves host names on a dedicated thread. The system's lookup blocks, for many seconds if a name server is down, and
- * must not stall an event loop. The thread exits after an idle period. Each caller has at most one lookup queued.
+ * Resolves host names on a dedicated thread. The system's lookup is a blocking call that takes many seconds if a name
+ * server is down, so it must not run on an event loop. The thread exits after an idle period. Each caller has at most
+ * one lookup queued.
  */
 public final class Resolver implements AutoCloseable {
 
@@ -76,7 +77,7 @@ public final class Resolver implements AutoCloseable {
         then.accept(new InetSocketAddress(found[Math.floorMod(attempt, found.length)], address.port()), null);
     }
 
-    /** Drops the queued lookups and waits for the running one, which the system cannot cancel. */
+    /** Drops the queued lookups and waits for the running lookup, which cannot be cancelled. */
     @Override
     public void close() {
         lookups.shutdownNow();

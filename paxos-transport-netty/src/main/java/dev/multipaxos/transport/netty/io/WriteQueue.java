@@ -8,9 +8,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outbound queue of one connection. Each frame is copied once, into a buffer with the other frames of its turn. A
- * flush passes that buffer to the event loop, so a turn costs one thread handoff and one system call, however many
- * frames it has.
+ * The outbound queue of one connection. The frames that are offered between two flushes are called a turn. Each frame
+ * is copied once, into a buffer that collects the frames of the current turn. A flush passes that buffer to the event
+ * loop, so a turn costs one thread handoff and one system call, however many frames it has.
  *
  * All methods except {@link #connected} and {@link #disconnected} are called by one thread at a time.
  */
@@ -49,7 +49,10 @@ public final class WriteQueue {
         channel = to;
     }
 
-    /** Drops subsequent frames, unless another channel has replaced this one. May be called from any thread. */
+    /**
+     * Drops subsequent frames, unless another channel has already replaced the given channel. May be called from any
+     * thread.
+     */
     public void disconnected(Channel from) {
         if (channel == from) {
             channel = null;
@@ -113,7 +116,8 @@ public final class WriteQueue {
     }
 
     /**
-     * Writes a buffer. A long turn is sent in parts while it continues, which shows the peer that this node is alive.
+     * Writes a buffer. During a long turn, each full buffer is sent without waiting for the flush, which shows the peer
+     * that this node is alive.
      */
     private void handOver(Channel to, ByteBuf full) {
         int bytes = full.readableBytes(); // Read before the write, after which the event loop owns the buffer.

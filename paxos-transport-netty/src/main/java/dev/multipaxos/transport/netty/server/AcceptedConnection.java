@@ -16,8 +16,8 @@ import io.netty.channel.ChannelHandlerContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An inbound connection. It either receives frames from a peer (all of them, or one kind), or serves a client's
- * requests and carries the responses.
+ * An inbound connection. A connection from a peer receives that peer's ordinary frames, its long frames or its bulk
+ * data. A connection from a client receives the client's requests and carries the responses.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class AcceptedConnection extends Connection {
@@ -93,7 +93,10 @@ public final class AcceptedConnection extends Connection {
         }
     }
 
-    /** {@return why the remote side fails authentication as this node (0 means a client), or null if it passes} */
+    /**
+     * {@return why the remote side cannot be authenticated as the given node, or null if it can} Node 0 stands for a
+     * client.
+     */
     private @Nullable String authenticationError(int node) {
         CertificateNames names = names();
         if (names == null) {

@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An additional connection to a node, whose frames do not delay those on the ordinary connection. It is opened on
- * demand and closed after an idle period.
+ * An additional connection to a node. Frames on this connection do not delay frames on the ordinary connection. The
+ * additional connection is opened on demand and closed after an idle period.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class AuxiliaryConnection implements PeerLink.Use {
@@ -28,6 +28,7 @@ final class AuxiliaryConnection implements PeerLink.Use {
 
     /**
      * Creates the link without connecting.
+     *
      * @param shared the resources shared with the other links
      * @param node the node's id
      * @param address the node's address
@@ -50,12 +51,12 @@ final class AuxiliaryConnection implements PeerLink.Use {
         link = new PeerLink(shared, node, address, queuedBytesMax, this);
     }
 
-    /** As {@link PeerLink#moveTo}. */
+    /** Changes the node's address; see {@link PeerLink#moveTo}. */
     void moveTo(HostPort newAddress) {
         link.moveTo(newAddress);
     }
 
-    /** As {@link PeerLink#end}. */
+    /** Closes the current connection; see {@link PeerLink#end}. */
     void end() {
         link.end();
     }

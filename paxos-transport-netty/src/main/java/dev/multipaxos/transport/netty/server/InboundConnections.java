@@ -83,7 +83,9 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
         }
     }
 
-    /** Registers a peer connection and closes an older one of the same node and kind, which may be half-open. */
+    /**
+     * Registers a peer connection. Any older connection of the same node and kind may be half-open, so it is closed.
+     */
     void admitPeer(Sender sender, AcceptedConnection connection) {
         handshakeCount.decrementAndGet();
         AcceptedConnection older = peers.put(sender, connection);
@@ -130,7 +132,8 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
     }
 
     /**
-     * Unregisters a client so that no more frames are queued for it. Returns its connection, or null if it is unknown.
+     * Unregisters a client so that no more frames are queued for it. Returns its connection, or null if the client is
+     * unknown.
      */
     public @Nullable AcceptedConnection forgetClient(long id) {
         return clients.remove(id);

@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single request to an address, sent as a client. If a name resolves to several addresses, each is tried until one
- * accepts the connection.
+ * A single request that a node sends to an address, acting as a client. If a name resolves to several addresses, each
+ * is tried until one accepts the connection.
  *
  * <p>Owned by one event loop.
  */

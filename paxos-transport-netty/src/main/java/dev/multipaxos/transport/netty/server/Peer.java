@@ -8,12 +8,15 @@ import io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outbound connections to one peer: a permanent ordinary connection, and auxiliary ones for long frames and for
- * bulk data, so that a heartbeat or vote never queues after a megabyte of data.
+ * The outbound connections to one peer. The ordinary connection is permanent. Long frames and bulk data each have an
+ * auxiliary connection, so that a heartbeat or vote never has to wait for a megabyte of queued data.
  */
 public final class Peer implements PeerLink.Use {
 
-    /** Bounds the memory of queued bulk data. Beyond this size, or one frame if larger, the sender must wait. */
+    /**
+     * Bounds the memory of queued bulk data. The queue holds this many bytes, or one maximum-size frame if that is
+     * larger. When the queue is full, the sender must wait.
+     */
     private static final int BULK_BYTES_MAX = 1 << 20;
 
     private final int node;
@@ -32,7 +35,7 @@ public final class Peer implements PeerLink.Use {
      * Creates the links without connecting them.
      *
      * @param shared the resources shared with the links to other nodes
-     * @param frameBytesMax the maximum frame size, which always fits into the queue
+     * @param frameBytesMax the maximum frame size; a frame of this size always fits into an empty queue
      */
     public Peer(PeerLink.Shared shared, int node, HostPort address, int frameBytesMax) {
         this.node = node;
@@ -70,7 +73,7 @@ public final class Peer implements PeerLink.Use {
         return connected ? address : null;
     }
 
-    /** As {@link PeerLink#moveTo}. */
+    /** Changes the peer's address; see {@link PeerLink#moveTo}. */
     public void moveTo(HostPort address) {
         this.address = address;
         ordinary.moveTo(address);
@@ -78,7 +81,7 @@ public final class Peer implements PeerLink.Use {
         bulk.moveTo(address);
     }
 
-    /** As {@link PeerLink#nudge}. */
+    /** Skips the remaining reconnect backoff; see {@link PeerLink#nudge}. */
     public void nudge() {
         ordinary.nudge();
     }
@@ -91,8 +94,8 @@ public final class Peer implements PeerLink.Use {
     }
 
     /**
-     * Selects the connection for a frame. Long frames switch to their own connection only between two flushes, so the
-     * frames of one turn stay in order.
+     * Selects the connection for a frame. Long frames switch to their own connection only when the ordinary connection
+     * has no unflushed frames, so the switch does not reorder frames that are flushed together.
      *
      * @param bytes the frame's length
      * @return the write queue of that connection
@@ -106,7 +109,7 @@ public final class Peer implements PeerLink.Use {
         return usesLongLink ? longFrames.writeQueue() : ordinary.writeQueue();
     }
 
-    /** As {@link AuxiliaryConnection#send}. */
+    /** Sends a frame of bulk data; see {@link AuxiliaryConnection#send}. */
     public boolean sendBulk(Bytes head, Bytes body) {
         return bulk.send(head, body);
     }

@@ -30,8 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An outbound connection that carries frames to one node. It reconnects after a loss for as long as it is wanted. That
- * node's frames arrive on the connections that it opens itself, so neither side has to choose between two connections.
+ * An outbound connection that carries frames to one node. If the connection is lost, the link reconnects for as long as
+ * its owner needs it. The other node sends its own frames on connections that it opens itself. Thus, when two nodes
+ * connect to each other, neither has to choose which connection to keep.
  *
  * All state except the {@link #writeQueue} is owned by one event loop.
  */
@@ -40,7 +41,7 @@ public final class PeerLink {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
     /**
-     * The maximum number of distinct failure reasons that are remembered so that each is logged only once. Further
+     * The maximum number of distinct failure reasons to remember. A remembered reason is logged only once. Further
      * reasons are logged every time.
      */
     private static final int REASONS_MAX = 16;
@@ -53,7 +54,7 @@ public final class PeerLink {
             Receiver receiver,
             @Nullable Certificates certificates) {}
 
-    /** The owner of a link, which defines its purpose. Its methods are called on the link's event loop. */
+    /** The owner of a link. The owner defines the link's purpose. These methods are called on the link's event loop. */
     interface Use {
         /** {@return the frame kind of the link's hello} */
         byte hello();
@@ -131,8 +132,8 @@ public final class PeerLink {
     }
 
     /**
-     * Skips the remaining backoff, because the node has just connected to this one and is therefore up. May be called
-     * from any thread.
+     * Skips the remaining backoff, because the remote node has just connected to the local node and is therefore up.
+     * May be called from any thread.
      */
     void nudge() {
         loop.execute(() -> {

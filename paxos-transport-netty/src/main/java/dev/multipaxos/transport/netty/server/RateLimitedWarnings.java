@@ -9,12 +9,15 @@ import org.slf4j.Logger;
 
 /**
  * Rate-limits warnings about remote connections, so that a remote party with access to the port cannot fill the disk.
- * Each kind of warning is logged once per minute, followed by a count of the suppressed ones. Suppressed warnings are
- * logged at DEBUG. Thread-safe.
+ * Each kind of warning is logged at most once per minute. At the end of the minute, the number of suppressed warnings
+ * is logged. Suppressed warnings are logged at DEBUG. Thread-safe.
  */
 public final class RateLimitedWarnings {
 
-    /** The maximum number of kinds. Further kinds count as one, because a remote party can vary the text each time. */
+    /**
+     * The maximum number of kinds of warnings that are tracked separately. All further kinds are treated as a single
+     * kind, because a remote party can vary the text each time.
+     */
     private static final int KINDS_MAX = 20;
 
     private static final String OTHERS = "";
@@ -37,6 +40,7 @@ public final class RateLimitedWarnings {
     /**
      * Warns about a connection that is probably not from a node or client. Warnings that differ only in the address or
      * in numbers are of the same kind.
+     *
      * @param remote the remote address
      * @param what the message, which may contain the address
      * @param inAMinute runs a task a minute later, or never if the transport is closed
@@ -48,8 +52,9 @@ public final class RateLimitedWarnings {
     /**
      * Warns that a node or client was refused, or refused this node. Each combination of host and reason is a separate
      * kind.
+     *
      * @param remote the remote address, whose port may differ each time
-     * @param what the event, phrased to follow the address
+     * @param what describes the event; it has no subject, because the address is put in front of it
      * @param reason the reason, which may contain the address
      * @param inAMinute runs a task a minute later, or never if the transport is closed
      */

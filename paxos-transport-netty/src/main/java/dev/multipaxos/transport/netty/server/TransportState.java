@@ -32,7 +32,7 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
      *
      * @param inboundConnections handles inbound connections
      * @param certificates the TLS context, or null for plaintext
-     * @throws IOException if listening fails; the message names the address, and all resources are released
+     * @throws IOException if listening fails; the message includes the address, and all resources are released
      */
     public static TransportState start(
             HostPort address,
@@ -93,7 +93,7 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
         return links.loops();
     }
 
-    /** Joins all threads. Outbound connections and requests must have been stopped before. */
+    /** Joins all threads. Outbound connections and requests must already have been stopped. */
     public void close() {
         inboundConnections.closeAll();
         links.resolver().close();

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The identities that a certificate has in one cluster, taken from the URIs among its subject alternative names. A
- * node's certificate also authenticates a client, which a node needs before it joins. A client's certificate never
- * authenticates a node.
+ * node's certificate is also valid for connecting as a client, because a node must connect as a client before it joins.
+ * A client's certificate never authenticates a node.
+ *
  * @param cluster the name of the cluster
  * @param nodes the node ids that the certificate has in that cluster
  * @param clients the client names that the certificate has in that cluster
@@ -50,6 +51,7 @@ public record CertificateNames(String cluster, Set<Integer> nodes, Set<String> c
 
     /**
      * Reads the identities in this process's own certificate.
+     *
      * @param file the certificate's file, for the error message
      * @return the identities
      * @throws IOException if the certificate has no identity, or has identities in several clusters
@@ -66,7 +68,10 @@ public record CertificateNames(String cluster, Set<Integer> nodes, Set<String> c
         return of(certificate, clusters.iterator().next());
     }
 
-    /** {@return the subject of a certificate, safe for the log} The certificate's creator controls the text. */
+    /**
+     * {@return the subject of a certificate, safe for the log} The text is sanitized because the certificate's creator
+     * controls it.
+     */
     static String subject(X509Certificate certificate) {
         return PeerText.oneLine(certificate.getSubjectX500Principal().toString());
     }
@@ -109,8 +114,8 @@ public record CertificateNames(String cluster, Set<Integer> nodes, Set<String> c
     }
 
     /**
-     * {@return why this certificate admits neither a node nor a client; null if it admits one} Both sides see the
-     * message.
+     * {@return why this certificate identifies neither a node nor a client; null if it has a valid identity} The
+     * message is shown on both sides of the connection.
      */
     public @Nullable String identityProblem() {
         return nodes.isEmpty() && clients.isEmpty()

@@ -50,9 +50,10 @@ public final class Certificates implements AutoCloseable {
 
     /**
      * Reads the files.
-     * @param settings the TLS configuration, which names the files
+     *
+     * @param settings the TLS configuration, which specifies the files
      * @param threadNames the name for the threads that do the slow TLS work
-     * @throws IOException if a file is invalid; the message names the file and the remedy
+     * @throws IOException if a file is invalid; the message gives the file and the remedy
      */
     public Certificates(TlsSettings settings, String threadNames) throws IOException {
         this.settings = settings;
@@ -75,12 +76,18 @@ public final class Certificates implements AutoCloseable {
                 .toList();
     }
 
-    /** {@return the certificates in use, and why the files would not work after a restart} It does not block. */
+    /**
+     * {@return the status of the certificates} The status lists the certificates in use, and any problem that would
+     * keep the files from working after a restart. This method does not block.
+     */
     public CertificateStatus status() {
         return status;
     }
 
-    /** Expiry is not reported as a problem of the files, because the node detects it from the dates. */
+    /**
+     * Updates the status. Expiry is not reported as a problem of the files, because the node detects expiry from the
+     * validity dates in the status.
+     */
     private void publishStatus() {
         List<CertificateStatus.Certificate> certificates = validity(loadedTlsContext, settings.files());
         long now = System.currentTimeMillis();
@@ -118,6 +125,7 @@ public final class Certificates implements AutoCloseable {
 
     /**
      * Logs any problem with the certificates, and starts polling the files periodically.
+     *
      * @param self supplies this node's id; 0 for a client, or while the id is unknown
      */
     public void begin(IntSupplier self) {

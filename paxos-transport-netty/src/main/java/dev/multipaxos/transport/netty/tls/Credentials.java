@@ -13,8 +13,10 @@ import java.util.Set;
 
 /**
  * The key and the certificates of a node or client.
+ *
  * @param key this process's private key
- * @param chain this process's certificate, then its intermediates, each followed by its issuer
+ * @param chain this process's certificate, followed by its intermediates; each certificate is issued by the next in the
+ *     list
  * @param authorities the trusted CA certificates
  */
 public record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509Certificate> authorities) {
@@ -31,7 +33,9 @@ public record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509
     /**
      * Builds the chain from a bundle in any order. Roots, unrelated certificates and superseded certificates are left
      * out.
-     * @param own a certificate for the key; a renewed certificate in the bundle replaces it
+     *
+     * @param own a certificate for the key; if the bundle contains a renewed version of this certificate, that version
+     *     is used instead
      */
     static Credentials of(
             PrivateKey key, X509Certificate own, List<X509Certificate> bundle, List<X509Certificate> authorities) {
@@ -40,7 +44,7 @@ public record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509
                 .filter(other -> other.getPublicKey().equals(own.getPublicKey())
                         && CertificateNames.text(other).equals(CertificateNames.text(own)))
                 .max(BY_VALIDITY);
-        // A cross-signed intermediate has several issuers, of which only one may be trusted.
+        // A cross-signed intermediate has several issuers, and perhaps only one of them is trusted.
         Comparator<X509Certificate> preference = Comparator.comparing(
                         (X509Certificate issuer) -> leadsToAuthority(issuer, bundle, authorities, new HashSet<>()))
                 .thenComparing(BY_VALIDITY);

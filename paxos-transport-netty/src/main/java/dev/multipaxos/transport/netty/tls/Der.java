@@ -32,8 +32,8 @@ public final class Der {
 
     /** {@return whether the bytes start with a DER sequence, as certificates, keys and key stores do} */
     static boolean isSequence(byte[] encoded) {
-        // The character '0' has the same code as the tag. To rule out text, require either a long-form length, which is
-        // not ASCII, or a short-form length that matches the size.
+        // A text file that starts with '0' also starts with the sequence tag, 0x30. To rule out text, require either a
+        // long-form length, which is not ASCII, or a short-form length that matches the size.
         return encoded.length > 2 && encoded[0] == 0x30 && (encoded[1] < 0 || encoded[1] == encoded.length - 2);
     }
 

@@ -13,8 +13,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trusts the certificates of the given CAs by delegating to the JDK's trust manager, and adds the subject and issuer to
- * the message when a certificate is not trusted.
+ * Trusts the certificates that the given CAs have issued. The JDK's trust manager does the validation. When a
+ * certificate is not trusted, this class adds the certificate's subject and issuer to the error message.
  */
 public final class DiagnosticTrustManager extends X509ExtendedTrustManager {
 
@@ -33,6 +33,7 @@ public final class DiagnosticTrustManager extends X509ExtendedTrustManager {
 
     /**
      * Validates a member's own certificate as a peer with the same trusted CAs would.
+     *
      * @param chain the certificate, followed by any intermediate certificates
      * @return why such a peer would reject the certificate; null if it would accept it
      */
@@ -40,7 +41,7 @@ public final class DiagnosticTrustManager extends X509ExtendedTrustManager {
     String rejectionReason(List<X509Certificate> chain) {
         X509Certificate[] shown = chain.toArray(X509Certificate[]::new);
         try {
-            // TLS 1.3 passes this type, because its cipher suites do not specify one.
+            // TLS 1.3 passes the authentication type "UNKNOWN", because its cipher suites do not specify a type.
             checkClientTrusted(shown, "UNKNOWN");
             checkServerTrusted(shown, "UNKNOWN");
             return null;
@@ -62,7 +63,7 @@ public final class DiagnosticTrustManager extends X509ExtendedTrustManager {
             super(
                     "the certificate of " + CertificateNames.subject(certificate) + ", issued by "
                             + CertificateNames.issuer(certificate) + ", is not trusted: " + TlsDiagnostics.why(why),
-                    why.getCause()); // The JDK selects the TLS alert for the peer by this cause.
+                    why.getCause()); // The JDK uses this cause to select the TLS alert that it sends.
         }
     }
 
@@ -105,8 +106,8 @@ public final class DiagnosticTrustManager extends X509ExtendedTrustManager {
     }
 
     /**
-     * Returns no issuers. Otherwise a peer with another issuer would present no certificate at all, and the error could
-     * not name the rejected certificate.
+     * Returns no issuers. If the accepted issuers were listed, a peer whose certificate has a different issuer would
+     * present no certificate at all. The error message could then not identify the rejected certificate.
      */
     @Override
     public X509Certificate[] getAcceptedIssuers() {

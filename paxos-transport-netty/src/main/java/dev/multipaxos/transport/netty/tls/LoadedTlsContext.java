@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The TLS state that was loaded from one version of the files.
+ *
  * @param credentials the key and the certificates
  * @param names the identities in this process's certificate
  * @param diagnosticTrustManager validates peer certificates
@@ -31,12 +32,14 @@ public record LoadedTlsContext(
 
     /**
      * Netty would choose BoringSSL if netty-tcnative is on the class path. That provider fails with Ed25519 and P-521
-     * keys, also when only the peer has one, so the choice cannot depend on this side's key.
+     * keys, even if only the peer has such a key. The local key therefore does not show whether BoringSSL would work,
+     * and the JDK's provider is always used.
      */
     private static final SslProvider PROVIDER = SslProvider.JDK;
 
     /**
      * Parses the contents of the files.
+     *
      * @throws IOException if a file is invalid; the message gives the remedy
      */
     public static LoadedTlsContext of(TlsFiles files, List<byte[]> contents) throws IOException {

@@ -59,7 +59,7 @@ final class PemFile {
     /**
      * Returns the certificates in the order of the file, without duplicates.
      *
-     * @throws IOException if there is none, or one is corrupt
+     * @throws IOException if the file has no certificate, or a certificate is corrupt
      */
     List<X509Certificate> certificates() throws IOException {
         List<X509Certificate> found = new ArrayList<>();
@@ -90,6 +90,7 @@ final class PemFile {
 
     /**
      * Returns the DER encodings of the private keys in the order of the file.
+     *
      * @throws IOException if the file has no unencrypted key, or a key is corrupt
      */
     List<Bytes> keys() throws IOException {
@@ -152,7 +153,7 @@ final class PemFile {
                 + "----- is expected");
     }
 
-    /** Describes the file's actual contents, without quoting any that may be secret. */
+    /** Describes the file's actual contents, without quoting any part that may be secret. */
     private String describe() {
         List<String> labels = blocks.stream().map(Block::label).distinct().toList();
         if (labels.contains("TRUSTED CERTIFICATE")) {

@@ -20,7 +20,8 @@ final class PrivateKeys {
 
     /**
      * Parses a key in PKCS#8 or in OpenSSL's traditional formats.
-     * @param counterpart supplies the algorithm, which the traditional formats omit
+     *
+     * @param counterpart the matching public key; it supplies the algorithm, which the traditional formats omit
      * @throws GeneralSecurityException if the bytes are not a key of that algorithm
      */
     static PrivateKey parse(byte[] encoded, PublicKey counterpart) throws GeneralSecurityException {

@@ -9,9 +9,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Checks after a reload of the TLS files that a new connection to each connected peer still works. Existing connections
- * keep their certificates, so a peer that does not trust the new one, or is no longer trusted, would otherwise be
- * noticed only at the next restart. Thread-safe.
+ * After the TLS files are reloaded, checks that this node can still open a new connection to each connected peer. A
+ * peer may not trust the new certificate, or this node may no longer trust the peer. Existing connections keep their
+ * old certificates, so without this check such a problem would be noticed only at the next restart. Thread-safe.
  */
 public final class ReconnectProbe {
 
@@ -35,7 +35,8 @@ public final class ReconnectProbe {
      * Creates a probe that is idle until the first reload.
      *
      * @param connected supplies the addresses of the connected peers, by node id
-     * @param connector opens a connection to an address, and reports why that failed, or an empty string
+     * @param connector opens a connection to an address, and reports the outcome: an empty string on success, otherwise
+     *     the reason for the failure
      */
     public ReconnectProbe(Supplier<Map<Integer, String>> connected, BiConsumer<String, Consumer<String>> connector) {
         this.connected = connected;
@@ -48,7 +49,7 @@ public final class ReconnectProbe {
         failures.clear();
     }
 
-    /** Connects to the peers that have not accepted a connection since the last reload. */
+    /** Connects to the peers that have not been checked successfully since the last reload. */
     void run() {
         Map<Integer, String> due = new TreeMap<>(connected.get());
         int reload;
@@ -76,7 +77,7 @@ public final class ReconnectProbe {
         }
     }
 
-    /** {@return why a peer cannot be connected to with the current files; empty if none is known to fail} */
+    /** {@return why new connections to a peer fail with the current files; empty if no such failure is known} */
     synchronized String problem() {
         return failures.entrySet().stream()
                 .filter(peer -> peer.getValue().count() >= FAILURES_MIN)

@@ -6,7 +6,10 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
 
-/** Inspects the first bytes of an inbound connection, then replaces itself with a TLS handler or removes itself. */
+/**
+ * Inspects the first bytes of an inbound connection. If they start a TLS handshake, this handler replaces itself with a
+ * TLS handler. Otherwise it removes itself.
+ */
 public final class TlsDetector extends ByteToMessageDecoder {
 
     private static final int BYTES = 2;

@@ -18,9 +18,10 @@ public interface TlsFiles {
 
     /**
      * Parses the contents of the files.
+     *
      * @param contents the content of each path, in order
      * @return the key and the matching certificates
-     * @throws IOException if the files are invalid, possibly because they are still being written; the message names
+     * @throws IOException if the files are invalid, possibly because they are still being written; the message gives
      *     the file and the remedy
      */
     Credentials read(List<byte[]> contents) throws IOException;

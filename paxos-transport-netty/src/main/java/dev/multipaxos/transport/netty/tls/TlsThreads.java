@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the slow parts of TLS: handshake signatures, so that they delay no heartbeat, and polling the certificate files.
- * There are two threads, so a hung disk does not block handshakes. The threads start on demand.
+ * Runs the slow parts of TLS, so that they do not delay heartbeats. These parts are computing handshake signatures and
+ * polling the certificate files. There are two threads, so a hung disk does not block handshakes. The threads start on
+ * demand.
  */
 public final class TlsThreads implements Executor, AutoCloseable {
 

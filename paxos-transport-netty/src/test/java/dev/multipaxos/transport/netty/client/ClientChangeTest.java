@@ -185,7 +185,10 @@ class ClientChangeTest extends LeakChecked {
         }
     }
 
-    /** The leader stays the same until it stops, so the client learns of the new members only from its notification. */
+    /**
+     * The leader does not change until it stops, so the client is never redirected. The client can learn of the new
+     * members only from the leader's notification of the change.
+     */
     @Test
     void a_client_finds_the_new_members_after_all_its_servers_were_replaced() throws Exception {
         try (PaxosClient<String, String> client = client(1)) {

@@ -23,8 +23,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A remote client's session ends while commands are in flight. No command is executed twice, and a failure that reports
- * "not executed" is true, even after all copies of the command have been chosen.
+ * Tests a remote client whose session ends while commands are in flight. No command may be executed twice. If a call
+ * fails as "not executed", the command must remain unexecuted, even after every copy that the client sent has been
+ * chosen.
  */
 class ClientSessionEndTest {
 
@@ -37,7 +38,7 @@ class ClientSessionEndTest {
         QUEUED,
         /** Every copy was refused, because there is no leader. */
         REFUSED,
-        /** The leader has the only copy, and has not chosen it. */
+        /** The leader has the only copy, which is not chosen yet. */
         SENT,
         /** The command was executed, and the response was lost. */
         CHOSEN,
@@ -175,7 +176,7 @@ class ClientSessionEndTest {
             heal(client);
 
             assertTruthful(client, call);
-            if (flight != Flight.REFUSED) { // In that state the deadline may pass while a refusal is in flight.
+            if (flight != Flight.REFUSED) { // With REFUSED, the deadline may pass while a refusal is in flight.
                 assertThat(failure(call).mayHaveBeenApplied()).isEqualTo(flight.wasProposed());
             }
             assertThat(client.cluster.executions(COMMAND)).isEqualTo(flight.wasProposed() ? 1 : 0);
@@ -199,7 +200,10 @@ class ClientSessionEndTest {
         }
     }
 
-    /** Here the client learns of the expiry from one command, and must decide about the others by itself. */
+    /**
+     * Here the client learns of the expiry from one command, and must decide by itself how to end the other pending
+     * commands.
+     */
     @ParameterizedTest
     @EnumSource
     void commands_without_a_response_are_not_moved_to_the_next_session(Kind kind) {

@@ -31,7 +31,10 @@ class ServersTest {
         assertThat(servers.pauseNanos()).isZero();
     }
 
-    /** Two members can redirect to each other if their leader hints are stale or an address leads to another member. */
+    /**
+     * Two members can redirect to each other if their information about the leader is stale, or if an address leads to
+     * the wrong member.
+     */
     @Test
     void a_redirect_loop_between_two_servers_does_not_keep_the_client_from_the_third() {
         Set<HostPort> tried = new HashSet<>();

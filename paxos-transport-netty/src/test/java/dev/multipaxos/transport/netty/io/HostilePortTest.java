@@ -122,7 +122,7 @@ class HostilePortTest extends LeakChecked {
             closesOn(damaged, "corrupted in transit");
             node.close();
             LOG.clear();
-            node = FakeNode.started(1); // A new node does not suppress the repeated warning.
+            node = FakeNode.started(1); // The old node would suppress the repeated warning.
         }
     }
 
@@ -132,7 +132,7 @@ class HostilePortTest extends LeakChecked {
         for (int i = 0; i < 50; i++) {
             byte[] junk = new byte[1 + random.nextInt(2_000)];
             random.nextBytes(junk);
-            junk[0] |= 1; // A length over the limit avoids waiting for the handshake timeout.
+            junk[0] |= 1; // The length now exceeds the limit, so the node closes at once instead of timing out.
             if (junk.length < 4) {
                 continue;
             }

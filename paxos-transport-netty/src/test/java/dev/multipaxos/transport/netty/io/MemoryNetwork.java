@@ -15,8 +15,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A network without real sockets, threads or time, on which the transport's own connection classes run. */
-@SuppressWarnings("FutureReturnValueIgnored") // A task that fails throws into the test.
+/**
+ * A simulated network without real sockets, threads or time. The transport's real connection classes run on this
+ * network.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The exception of a failed task propagates to the test.
 public final class MemoryNetwork implements AutoCloseable {
 
     private static final long LATENCY_MICROS = 100;
@@ -24,7 +27,7 @@ public final class MemoryNetwork implements AutoCloseable {
     public final ManualLoop loop = new ManualLoop();
     public final EventLoops loops = new EventLoops(loop, () -> socket(null), loop::nanoTime);
 
-    /** Counts the bytes that are not released, which makes Netty's slow leak detector unnecessary. */
+    /** This allocator counts the bytes that have not been released, so Netty's slow leak detector is not needed. */
     final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(false, true);
 
     /** The sockets that are open. */
@@ -40,7 +43,10 @@ public final class MemoryNetwork implements AutoCloseable {
         return new HostPort("127.0.0.1", port);
     }
 
-    /** Checks the intervals between consecutive times, after skipping those in which a back-off still grows. */
+    /**
+     * Checks the intervals between consecutive times. The first {@code skipped} intervals are ignored, because the
+     * backoff is still growing during them.
+     */
     public static void assertIntervals(List<Duration> times, int skipped, Duration min, Duration max) {
         assertThat(times.size()).as("attempts").isGreaterThan(skipped + 1);
         for (int i = skipped + 1; i < times.size(); i++) {
@@ -70,7 +76,7 @@ public final class MemoryNetwork implements AutoCloseable {
         sockets.forEach(MemorySocket::reset);
     }
 
-    /** Checks that the code under test, which must be closed by now, has left no socket and no buffer. */
+    /** Checks that the code under test has leaked no socket and no buffer. That code must already be closed. */
     @Override
     public void close() {
         loop.runFor(Duration.ofSeconds(10));

@@ -74,7 +74,7 @@ public final class RawSocket implements AutoCloseable {
         return new Frame(rest[0], Bytes.wrap(rest, 1, rest.length - 1));
     }
 
-    /** {@return true once the other side has closed the connection, after discarding any remaining input} */
+    /** Discards input until the other side closes the connection, and then returns true. */
     public boolean isClosed() throws IOException {
         try {
             while (in.read() >= 0) {

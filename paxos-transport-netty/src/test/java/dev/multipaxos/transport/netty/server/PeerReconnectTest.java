@@ -29,7 +29,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.helpers.NOPLogger;
 
-/** A member's connections keep their delays, queues and limits through hundreds of reconnects. */
+/**
+ * Tests that the retry delays, write queues and connection limits of a member stay correct through hundreds of
+ * reconnects.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // Closing and registering cannot fail.
 class PeerReconnectTest implements Transport.Receiver {
 
@@ -135,7 +138,7 @@ class PeerReconnectTest implements Transport.Receiver {
         Peer peer = start(OPTIONS);
         for (int i = 0; i < RECONNECTS; i++) {
             peer.nudge();
-            loop.runFor(Duration.ofNanos(i % 3 * 70_000L)); // Some nudges arrive during a connection attempt.
+            loop.runFor(Duration.ofNanos(i % 3 * 70_000L)); // Some nudge() calls fall in a connection attempt.
             if (i % 5 == 0) {
                 peer.end();
             }
@@ -161,7 +164,7 @@ class PeerReconnectTest implements Transport.Receiver {
             int frames = 0;
             while (queue.offer(Bytes.EMPTY, KILOBYTE) == WriteQueue.Offer.QUEUED) {
                 if (++frames == 10 && round % 2 == 0) {
-                    queue.flush(); // These frames wait in the socket, and the others in the queue.
+                    queue.flush(); // These frames wait in the socket, and later frames wait in the queue.
                 }
             }
             assertThat(frames).isEqualTo(QUEUE_BYTES / 1_024);

@@ -29,8 +29,9 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /**
- * The target of {@code bin/nightly fuzz} for this module's parsers: frames, addresses and names in certificates. Every
- * build also runs it on the seeds and on earlier findings.
+ * The fuzz target that {@code bin/nightly fuzz} runs for this module. It covers the parsers for frames, addresses and
+ * the names in certificates. Every build also runs this target on the seed inputs and on the inputs that the fuzzer
+ * found earlier.
  */
 public final class FuzzedInputTest {
 

@@ -33,6 +33,7 @@ import org.slf4j.LoggerFactory;
  * a leader change or a timeout, the pending calls are resent.
  *
  * Owned by one event loop. While the loop runs callbacks, {@link Callbacks} lets other threads fail calls.
+ *
  * @param <R> the result type
  */
 @SuppressWarnings("FutureReturnValueIgnored") // No caller waits for the tasks scheduled on the loop.
@@ -42,9 +43,9 @@ public final class ClientRuntime<R> implements ServerLink.User, ClientThread.Wor
     private static final long SWEEP_MILLIS = 20;
     private static final int RETRY_FACTOR_MAX = 16;
     /**
-     * The number of refusals, about one second's worth, after which the client leaves a member that knows no other
-     * leader. Leaving sooner would not help, because the connected member announces the leader as soon as it learns of
-     * one.
+     * The client leaves a member after this many refusals if the member cannot redirect it to a leader. With the pauses
+     * between them, these refusals take about one second. Leaving sooner would not help, because the connected member
+     * announces the leader as soon as it knows the leader.
      */
     private static final int REFUSALS_IN_PLACE_MAX = 6;
 
@@ -168,7 +169,7 @@ public final class ClientRuntime<R> implements ServerLink.User, ClientThread.Wor
         }
     }
 
-    /** {@return whether any pending call must not be served by a member with an outdated membership} */
+    /** {@return whether any pending call requires a member that knows the latest membership} */
     private boolean wantsLatest() {
         return !commands.isEmpty() || commands.isRenewing() || queries.wantLatest() || !membershipCalls.isEmpty();
     }
@@ -234,7 +235,10 @@ public final class ClientRuntime<R> implements ServerLink.User, ClientThread.Wor
         }
     }
 
-    /** The description precedes all other responses, so no response from an unsuitable member is accepted. */
+    /**
+     * Handles a member's description of the membership. The description precedes all other responses on a connection,
+     * so the client can leave an unsuitable member before accepting any response from it.
+     */
     private void onDescription(ClientMessage.Description members) {
         if (!changes.onDescription(members)) {
             link.failed("it belongs to a different cluster than the previous servers, although both have the"
@@ -251,7 +255,10 @@ public final class ClientRuntime<R> implements ServerLink.User, ClientThread.Wor
         }
     }
 
-    /** Moves to the leader, or to any other server. A member that knows no leader is given time to elect one. */
+    /**
+     * Leaves a member whose view may be outdated, and connects to the leader or else to another server. If the member
+     * knows no leader, the client stays and waits for an election.
+     */
     private void leaveStale(ClientMessage.Description stale, @Nullable HostPort leader) {
         if (stale.leader() == link.node()
                 || (stale.leader() == 0 && stale.members().contains(stale.node()))) {
@@ -330,7 +337,8 @@ public final class ClientRuntime<R> implements ServerLink.User, ClientThread.Wor
             link.servers().timedOut();
             link.failed("it has not responded for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms");
         } else if (link.isConnected() && !link.knowsChanges() && !hasOpenCalls()) {
-            // Other kinds of pending calls would find the leader themselves.
+            // Leave only if no command or query is pending, because those calls would lead the client to the leader
+            // anyway.
             link.leave("it does not support membership changes");
         }
         flush();

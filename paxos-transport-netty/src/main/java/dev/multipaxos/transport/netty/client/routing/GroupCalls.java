@@ -26,8 +26,9 @@ import java.util.function.Predicate;
 
 /**
  * A client's calls to the group with a given name, and the host to which they are sent. When that host is unknown, the
- * client sends a locate request to one host after another. Frames address the group by its id, and the session ends
- * with that id, so a request to one group never reaches a later group of the same name. Owned by one event loop.
+ * client sends a locate request to one host after another. Frames address the group by its id, not its name, and the
+ * client drops the session when the id changes. A request to one group therefore never reaches a later group of the
+ * same name. Owned by one event loop.
  */
 final class GroupCalls implements Route {
 
@@ -54,8 +55,8 @@ final class GroupCalls implements Route {
     private static final int RETRY_FACTOR_MAX = 16;
 
     /**
-     * One in this many locate requests goes to a random host, because the group's last known hosts may be partitioned
-     * and out of date.
+     * Every n-th locate request goes to a random host, where n is this constant. The group's last known hosts may be
+     * cut off by a partition, and their information may be out of date.
      */
     private static final int ANY_HOST_EVERY = 5;
 
@@ -66,7 +67,10 @@ final class GroupCalls implements Route {
     private final NearestGroupReplicaReads near;
     private CommandCalls<Object> commands;
 
-    /** Calls that arrived after the pending locate request was sent, so its response must not fail them. */
+    /**
+     * Calls that arrived after the pending locate request was sent. The response to that request may be outdated for
+     * these calls, so it must not make them fail.
+     */
     private final List<ClientCall<Object>> fresh = new ArrayList<>();
 
     /** The hosts on which the group has state for this client. */
@@ -83,7 +87,8 @@ final class GroupCalls implements Route {
     private long locateRequest;
     private int tried;
 
-    // The number of backoff pauses, and of hosts abandoned after a timeout, since the last successful response.
+    // Counted since the last successful response: the backoff pauses, and the hosts that were abandoned after a
+    // timeout.
     private int failures;
     private int timeouts;
 
@@ -180,8 +185,9 @@ final class GroupCalls implements Route {
     }
 
     /**
-     * Selects the host for a locate request. A host that has just refused a call is asked first, because its response
-     * arrives after its other refusals, which make those calls' failures definite.
+     * Selects the host for a locate request. A host that has just refused a call is asked first. Its response then
+     * arrives after its refusals of any other calls. If the response makes those calls fail, the client already knows
+     * that this host did not accept them.
      */
     private int nextHost() {
         if (failures == 1 && timeouts == 0 && called.contains(tried)) {
@@ -269,8 +275,8 @@ final class GroupCalls implements Route {
     }
 
     /**
-     * Switches to the group that now has the name, or to none. Only commands that the old group never accepted are
-     * kept.
+     * Switches to the group that now has the name, or to no group if the id is 0. Commands that the old group never
+     * accepted are kept, and all other commands fail.
      */
     private void switchToGroup(int group) {
         CommandCalls<Object> old = commands;
@@ -467,8 +473,8 @@ final class GroupCalls implements Route {
     }
 
     /**
-     * Lets the session lapse. The hosts are notified, because they would otherwise keep the session's response route
-     * permanently.
+     * Abandons the session without closing it. The hosts are notified, because they would otherwise keep the state for
+     * routing this session's responses forever.
      */
     private void release() {
         called.forEach(on -> links.offer(on, new ClientMessage.Routed(id, Bytes.EMPTY)));

@@ -30,7 +30,7 @@ public final class HostClientRuntime implements ClientThread.Work, HostLinks.Use
     private final GroupCalls.Shared shared;
     private final Map<String, GroupCalls> byName = new HashMap<>();
 
-    /** Includes every group that is waiting for a response. */
+    /** The busy groups. Every group that is waiting for a response is in this set. */
     private final Set<GroupCalls> busy = new LinkedHashSet<>();
 
     /** The groups that may have new requests to send. */
@@ -115,7 +115,10 @@ public final class HostClientRuntime implements ClientThread.Work, HostLinks.Use
         links.flush();
     }
 
-    /** Dispatches a response to its group. Other messages, such as a change of the catalog's leader, affect no call. */
+    /**
+     * Dispatches a response to its group. Other messages, such as a notice that the catalog group has a new leader,
+     * affect no call.
+     */
     @Override
     public void onMessage(int host, ClientMessage message) throws WireException {
         if (message instanceof ClientMessage.Routed routed) {

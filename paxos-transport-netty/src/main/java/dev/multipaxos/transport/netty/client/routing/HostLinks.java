@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's connections, one to each host. While there are none, a discovery connection ({@code discoveryLink}) tries
- * the seed addresses, and becomes the connection to the first host that responds. Owned by one event loop.
+ * A client's connections, one to each host. While no host is connected, a discovery connection ({@code discoveryLink})
+ * tries the seed addresses. When a host responds, the discovery connection becomes the regular connection to that host.
+ * Owned by one event loop.
  */
 final class HostLinks {
 
@@ -52,15 +53,17 @@ final class HostLinks {
     private final NavigableSet<Integer> connected = new TreeSet<>();
     private @Nullable Link discoveryLink;
 
-    /** The first admitted connection. It determines the cluster to which all other connections must belong. */
+    /**
+     * The first connection that completed its handshake. It determines the cluster to which all other connections must
+     * belong.
+     */
     private @Nullable ServerLink first;
 
     /** The highest membership version that any host has reported. */
     private long version;
 
     /**
-     * Whether a message is being handled. If the handler closes a connection, the end of its burst is reported
-     * reentrantly.
+     * Whether a message is being handled. If the handler closes a connection, {@code onBurstEnd} is called reentrantly.
      */
     private boolean reading;
 
@@ -106,7 +109,10 @@ final class HostLinks {
         return connected;
     }
 
-    /** {@return a human-readable reason why a host is not connected, or, for host 0, why no host is} */
+    /**
+     * {@return a human-readable reason why the given host is not connected} For host 0, the result explains why no host
+     * at all is connected.
+     */
     String lastError(int host) {
         Link to = host == 0 ? discoveryLink : links.get(host);
         return to == null ? "no address is known" : to.link.lastError();

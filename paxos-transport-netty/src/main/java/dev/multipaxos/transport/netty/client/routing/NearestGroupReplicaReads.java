@@ -8,20 +8,23 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A client's reads of one group that go to the nearest host. That host is selected by a race: the client sends a locate
- * request to all hosts in parallel, and the first to report that it runs the group wins. If no host does, the reads
- * take the same route as the group's other calls. Only reads start a race, so an idle client sends no requests. Owned
- * by one event loop.
+ * The reads that a client sends to the nearest host of one group. That host is selected by a race: the client sends a
+ * locate request to all hosts in parallel, and the winner is the first host to report that it runs the group. If no
+ * host wins, the reads take the same route as the group's other calls. Only reads start a race, so an idle client sends
+ * no requests. Owned by one event loop.
  */
 final class NearestGroupReplicaReads implements Route {
 
     /**
-     * The interval at which the race is repeated while reads succeed. A nearer host may have become reachable, or may
-     * have received a replica of the group.
+     * The interval at which the race is repeated while reads succeed. Since the last race, a nearer host may have
+     * become reachable, or may have received a replica of the group.
      */
     private static final long RACE_EVERY_NANOS = 1_000_000_000L;
 
-    /** How long a host that failed a read is excluded from races. A host whose state machine hangs would still win. */
+    /**
+     * How long a host that failed a read is excluded from races. Without this exclusion, a host whose state machine
+     * hangs would keep winning.
+     */
     private static final long LEFT_OUT_NANOS = 10_000_000_000L;
 
     private final String name;
@@ -45,8 +48,8 @@ final class NearestGroupReplicaReads implements Route {
     private long leftOutNanos;
 
     /**
-     * Whether the host was sent a read since its last response, and when the first such read was sent. This state
-     * outlives the read's deadline.
+     * Whether a read was sent to the host since the host last responded, and when the first such read was sent. These
+     * fields stay set even after that read's deadline has passed.
      */
     private boolean awaitsResponse;
 
@@ -126,7 +129,8 @@ final class NearestGroupReplicaReads implements Route {
     }
 
     /**
-     * Handles a host's report that it does not run the group. Hosts that the report does not list also leave the race.
+     * Handles a host's report that it does not run the group. The report lists the group's hosts, and any host that is
+     * not on this list also leaves the race.
      */
     void onAbsent(int from, List<Integer> where) {
         runners.retainAll(where);
@@ -141,8 +145,8 @@ final class NearestGroupReplicaReads implements Route {
     }
 
     /**
-     * Ends the race without a winner. If no host is selected, the reads join the group's other calls, whose route waits
-     * for the group and fails them if it was removed or has stopped.
+     * Ends the race without a winner. If no host is selected, the reads are handled like the group's other calls: they
+     * wait until the group is found, and they fail if the group was removed or has stopped.
      */
     private void giveUp(long now) {
         endRace();
@@ -178,7 +182,8 @@ final class NearestGroupReplicaReads implements Route {
         }
         boolean isOwn = queries.isInFlight(result.id());
         if (isOwn && result.slot() == 0 && result.status() == ClientMessage.Status.OK) {
-            // The host has executed no slot. The group may be moving there and its state may not have arrived yet.
+            // The host has executed no slot. The group may be moving to this host, and the group's state may not have
+            // arrived yet.
             forgetHost();
             giveUp(shared.links.nanoTime());
         } else {
@@ -187,7 +192,10 @@ final class NearestGroupReplicaReads implements Route {
         return isOwn;
     }
 
-    /** These reads need no leader, but a host also sends this message when the group has left it. */
+    /**
+     * Handles a {@code NotLeader} message. These reads need no leader, but a host also sends this message when it no
+     * longer runs the group.
+     */
     void onNotLeader(int from, long frame) {
         if (from == host && (frame == 0 || queries.isInFlight(frame))) {
             forgetHost();

@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Connects to all members in parallel and selects the first to admit this client. Owned by one event loop. */
+/**
+ * Connects to all members in parallel and selects the first member that completes the handshake. Owned by one event
+ * loop.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class NearestReplicaSelector implements ServerLink.Choice {
 
@@ -45,8 +48,8 @@ final class NearestReplicaSelector implements ServerLink.Choice {
     }
 
     /**
-     * One selection. If no member admits the client, the next server in the rotation is selected, and the connection to
-     * it reports the error.
+     * One selection. If no member admits the client, the next server in the rotation is selected, and the regular
+     * connection to that server then reports the error.
      */
     private final class Race {
         private final Servers servers;

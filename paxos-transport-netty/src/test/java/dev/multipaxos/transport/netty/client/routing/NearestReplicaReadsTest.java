@@ -12,7 +12,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Reads that any member can serve also use the members that the client has discovered. */
+/**
+ * Tests that a read that needs no leader can go to a member that the client has discovered, not only to a configured
+ * server.
+ */
 @Timeout(90)
 class NearestReplicaReadsTest extends LeakChecked {
 
