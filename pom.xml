@@ -38,11 +38,12 @@
     <module>paxos-ranges</module>
     <module>paxos-testkit</module>
     <module>test-fixtures</module>
+    <!-- This module takes longest, so it starts before the others that are ready. -->
+    <module>paxos-verification</module>
     <module>integrations/paxos-micrometer</module>
     <module>paxos-live</module>
     <module>paxos-tools</module>
     <module>paxos-sql</module>
-    <module>paxos-verification</module>
     <module>examples</module>
     <module>examples/getting-started</module>
     <module>examples/spring-boot</module>

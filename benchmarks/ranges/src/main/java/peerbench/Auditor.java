@@ -6,7 +6,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.HdrHistogram.Histogram;
 
-/** A thread that sums all accounts in a view, ten times per second. Read its statistics only after closing it. */
+/**
+ * A thread that, ten times per second, opens a view (a consistent read of the map) and sums all account balances. Read
+ * the auditor's statistics only after closing the auditor.
+ */
 final class Auditor implements AutoCloseable {
     private static final long PERIOD_NANOS = 100_000_000;
 

@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs three etcd nodes, with one channel to the leader that all clients share. A transfer reads both accounts in one
- * serializable request, which needs no quorum, and writes them in a Txn that compares their revisions. If the
- * comparison fails, the Txn returns the current values for the retry.
+ * Runs three etcd nodes. All clients share one channel to the leader. A transfer reads both accounts in one
+ * serializable request, which needs no quorum. It then writes both accounts in an etcd transaction (Txn), which checks
+ * that their revisions are unchanged. If the check fails, the Txn returns the current values for the retry.
  */
 final class EtcdBank implements Bank {
     private static final int NODES = 3;

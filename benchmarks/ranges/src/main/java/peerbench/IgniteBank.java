@@ -22,12 +22,13 @@ import org.apache.ignite.transactions.TransactionIsolation;
 import org.apache.ignite.transactions.TransactionOptimisticException;
 
 /**
- * Runs three Apache Ignite servers, which each store all accounts and fsync their logs. All clients share one client
+ * Runs three Apache Ignite servers. Each server stores all accounts and fsyncs its log. All clients share one client
  * node, which contacts the owner of a key directly. A thin client would add a hop through another server.
  */
 final class IgniteBank implements Bank {
     private static final int NODES = 3;
-    private static final int PARTITIONS = 64; // Each is a file that checkpoints fsync. The default is 1,024.
+    // Each partition is a file that Ignite fsyncs at a checkpoint. The default is 1,024 partitions.
+    private static final int PARTITIONS = 64;
 
     /** May be changed only while no transfer is running. */
     volatile TransactionConcurrency concurrency = TransactionConcurrency.OPTIMISTIC;

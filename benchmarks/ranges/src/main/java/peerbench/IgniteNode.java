@@ -20,8 +20,8 @@ import org.apache.ignite.spi.discovery.tcp.ipfinder.vm.TcpDiscoveryVmIpFinder;
 
 /**
  * An Ignite server process, which exits when its standard input is closed. The arguments are a directory, the server's
- * index and the addresses of all servers. Each input line is a number of accounts, and the response lists their
- * balances in this node's local replica.
+ * index and the addresses of all servers. Each input line is a number of accounts, and the response lists the balances
+ * of that many accounts, as stored in this node's local replica.
  */
 final class IgniteNode {
     static final String CACHE = "accounts";

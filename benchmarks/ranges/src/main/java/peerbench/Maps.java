@@ -9,12 +9,15 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.ignite.transactions.TransactionConcurrency;
 
-/** Defines the transactional maps that can be measured, and the steps for each. */
+/** Defines the transactional maps that can be measured, and the benchmark steps for each map. */
 public final class Maps implements Comparison {
     /** The heap options of every JVM node. */
     static final String[] HEAP = {"-Xms512m", "-Xmx2g"};
 
-    /** The warm-up time for a system that is not a JVM, where only the load driver needs JIT compilation. */
+    /**
+     * The warm-up time for a system that does not run on a JVM. With such a system, only the load generator needs JIT
+     * compilation.
+     */
     private static final double DRIVER_SECONDS = 15;
 
     /** The warm-up time of a step on a cluster that is already warm. */
@@ -62,7 +65,8 @@ public final class Maps implements Comparison {
                 visit.record(new Split(bank.client()).measure(visit));
             }
         } else if (visit.bank instanceof IgniteBank bank) {
-            // The faster mode depends on the machine and on the number of clients, so both are measured.
+            // Either concurrency mode can be faster, depending on the machine and the number of clients, so both modes
+            // are measured.
             for (TransactionConcurrency way : TransactionConcurrency.values()) {
                 bank.concurrency = way;
                 warm(visit, warmUpSeconds * 2 / 3);
@@ -91,7 +95,7 @@ public final class Maps implements Comparison {
         }
     }
 
-    /** Measures one client that writes single keys. Each write is a plain command. */
+    /** Measures one client that writes single keys. Each write is a single command, not a transaction. */
     private static void puts(Visit visit, RangesBank bank) throws Exception {
         puts(bank, settleSeconds(visit));
         visit.record(visit.row("+put", 1, puts(bank, visit.plan.seconds() / 2)));
@@ -112,7 +116,9 @@ public final class Maps implements Comparison {
     }
 
     /**
-     * Measures transfers in the order without, with, with and without views, so that drift in the rate favours neither.
+     * Measures transfers with and without an {@link Auditor} that reads views concurrently. The first and fourth runs
+     * have no auditor, and the second and third runs have one. With this order, a gradual drift in the transfer rate
+     * favours neither case.
      */
     private static void views(Visit visit, RangesBank bank) throws Exception {
         int clients = visit.plan.mostClients();

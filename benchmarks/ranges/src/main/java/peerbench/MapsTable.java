@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Prints the table of transfers, the ratios of its medians, and each split. */
+/** Prints three tables: the transfer results, the ratios between their medians, and the results of each range split. */
 final class MapsTable {
     private static final String ONE = "paxos-ranges";
     private static final String TWO = "paxos-ranges:ranges=2";

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs this project's transactional map: three server processes, and one {@link Ranges} that all clients share. With
- * two ranges, each holds half of the accounts and every transfer spans both.
+ * Runs this project's transactional map: three server processes, and one {@link Ranges} that all clients share. If the
+ * map has two key ranges, each range holds half of the accounts and every transfer involves both ranges.
  */
 final class RangesBank implements Bank {
     final int ranges;
@@ -78,7 +78,7 @@ final class RangesBank implements Bank {
                 });
                 return new Outcome(paid, runs[0] - 1);
             } catch (RangesException.Conflict e) {
-                // The client stops retrying at its deadline, but the benchmark retries until it succeeds.
+                // The client stops retrying at its deadline, but the benchmark retries until the transfer succeeds.
             }
         }
     }
@@ -93,7 +93,7 @@ final class RangesBank implements Bank {
                 view -> view.scan(balances).mapToLong(Table.Entry::value).toArray());
     }
 
-    /** Returns a single list, because a client cannot choose which replica it reads. */
+    /** Returns one array of balances instead of one per node, because a client cannot choose which replica it reads. */
     @Override
     public List<long[]> balances() {
         return List.of(view());

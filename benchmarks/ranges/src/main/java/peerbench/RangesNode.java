@@ -24,7 +24,8 @@ final class RangesNode {
                 .storage(FileStorage.at(Path.of(words[0], "host" + id)))
                 .transport(NettyTransport.tcp())
                 .member(id, Membership.of(Arrays.copyOfRange(words, 2, words.length)));
-        // The benchmark compares fixed numbers of ranges, so the thresholds are set too high for automatic splits.
+        // The benchmark compares fixed numbers of ranges, so the thresholds are set high enough to prevent automatic
+        // splits.
         try (RangeServer server = RangeServer.on(host)
                 .splitBytes(1L << 30)
                 .splitLoad(1_000_000, Duration.ofHours(1))

@@ -20,7 +20,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Fills a dedicated range with 30 MB, and splits it in the middle while clients swap the values of random keys in it.
+ * Fills a dedicated key range with 30 MB and then splits the range in the middle. During the split, clients swap the
+ * values of random keys in that range.
  */
 final class Split {
     private static final int KEYS = 30_000;
@@ -40,7 +41,8 @@ final class Split {
 
     Split(Ranges client) {
         this.client = client;
-        this.pages = client.table("pages", Codec.int64(), Codec.utf8()); // Its keys sort after all other tables.
+        // The keys of this table sort after the keys of all other tables.
+        this.pages = client.table("pages", Codec.int64(), Codec.utf8());
     }
 
     Map<String, String> measure(Visit visit) throws Exception {
@@ -130,7 +132,10 @@ final class Split {
         });
     }
 
-    /** Checks the number of ranges, and that the swaps have left each value present exactly once. */
+    /**
+     * Checks that the number of ranges is as expected, and that each value is still present exactly once after the
+     * swaps.
+     */
     private void check(int rangesDue) throws IOException {
         long values = client.view(view ->
                 view.scan(pages).map(page -> page.value().strip()).distinct().count());

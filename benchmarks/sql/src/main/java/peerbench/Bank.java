@@ -12,12 +12,15 @@ interface Bank extends AutoCloseable {
     void open(int accounts, long balance, int clients) throws Exception;
 
     /**
-     * Moves money in one transaction, which reads both accounts and changes both or neither. It is retried after a
-     * conflict. Clients are numbered from 0, and each makes one call at a time.
+     * Moves money in one transaction, which reads both accounts and changes both or neither. The transaction is retried
+     * after a conflict. Clients are numbered from 0, and each client makes one call at a time.
      */
     Outcome transfer(int client, int from, int to, long amount) throws Exception;
 
-    /** Returns whether clients may transfer between these two accounts. Each account must have at least one partner. */
+    /**
+     * Returns whether clients may transfer between these two accounts. For each account, this method must return true
+     * for at least one other account.
+     */
     default boolean pairs(int from, int to) {
         return true;
     }

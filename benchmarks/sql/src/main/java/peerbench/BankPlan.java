@@ -16,8 +16,8 @@ record BankPlan(
     private static final int MOST_CLIENTS = 90; // PostgreSQL accepts 97 connections, and MariaDB 151.
 
     /**
-     * Parses the arguments before any process starts. Throws an {@link IllegalArgumentException} that names an invalid
-     * one.
+     * Parses the arguments before any process starts. If an argument is invalid, throws an {@link
+     * IllegalArgumentException} whose message identifies the argument.
      */
     static BankPlan parse(Comparison comparison, String... words) {
         Map<String, String> settings = new HashMap<>(DEFAULTS);

@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs three nodes of MariaDB with Galera, which all accept transfers. A commit is acknowledged when the client's node
- * has fsynced it and the other nodes have received it. They apply and fsync it shortly afterwards. With {@code
- * spread=false}, all clients connect to the first node.
+ * Runs three nodes of MariaDB with Galera, which all accept transfers. A commit is acknowledged when the node that the
+ * client is connected to has fsynced the commit and the other nodes have received it. The other nodes apply and fsync
+ * the commit shortly afterwards. With {@code spread=false}, all clients connect to the first node.
  */
 final class GaleraBank extends JdbcBank {
     private final Path folder;
@@ -81,7 +81,8 @@ final class GaleraBank extends JdbcBank {
     }
 
     /**
-     * Locates the Galera library: at the path in {@code GALERA} if set, or else where MariaDB's packages install it.
+     * Locates the Galera library. If the environment variable {@code GALERA} is set, it gives the path. Otherwise, this
+     * method looks in the places where MariaDB's packages install the library.
      */
     private static Path provider() throws IOException {
         String given = System.getenv("GALERA");
@@ -107,7 +108,10 @@ final class GaleraBank extends JdbcBank {
         }
     }
 
-    /** Makes each node apply all committed transactions of the cluster before any later read. */
+    /**
+     * Configures each node so that, before it serves a read, it applies all transactions that the cluster has
+     * committed.
+     */
     @Override
     void catchUp() throws SQLException {
         for (Connection node : nodes) {

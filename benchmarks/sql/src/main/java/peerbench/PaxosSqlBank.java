@@ -8,8 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs this project's SQL database embedded, with three members in this process. Each client runs its transactions on
- * one of them. With {@code spread=false}, all clients use the first member, whether or not it is the leader.
+ * Runs this project's SQL database in embedded mode, with three members in this process. Each client runs its
+ * transactions on one of the members. With {@code spread=false}, all clients use the first member, whether or not it is
+ * the leader.
  */
 final class PaxosSqlBank implements Bank {
     private final Path folder;
@@ -57,7 +58,7 @@ final class PaxosSqlBank implements Bank {
                 });
                 return new Outcome(paid, runs[0] - 1);
             } catch (SqlException.Conflict e) {
-                // The database limits its retries, but the benchmark retries until it succeeds.
+                // The database limits its retries, but the benchmark retries until the transfer succeeds.
             }
         }
     }

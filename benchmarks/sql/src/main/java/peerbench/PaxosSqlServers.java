@@ -49,7 +49,7 @@ final class PaxosSqlServers implements Bank {
             } catch (SqlException.UnexpectedRows e) {
                 return new Outcome(false, 0);
             } catch (SqlException.Conflict e) {
-                // The database limits its retries, but the benchmark retries until it succeeds.
+                // The database limits its retries, but the benchmark retries until the transfer succeeds.
             }
         }
     }

@@ -9,8 +9,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Runs PostgreSQL with a primary, which all clients connect to, and two standbys. A commit is acknowledged when the
- * primary and either standby have fsynced it.
+ * Runs PostgreSQL with a primary and two standbys. All clients connect to the primary. A commit is acknowledged when
+ * the primary and either standby have fsynced it.
  */
 final class PostgreSqlBank extends JdbcBank {
     private static final List<String> STANDBYS = List.of("a", "b");
@@ -27,7 +27,8 @@ final class PostgreSqlBank extends JdbcBank {
         Server.run(
                 folder, "initdb", "--auth=trust", "--username=bank", "--locale=C", "--encoding=UTF8", "-D", "primary");
         for (String name : STANDBYS) {
-            Server.run(folder, "cp", "-a", "primary", name); // A copy of a never-started database is a base backup.
+            // The primary has never been started, so a plain copy of its files serves as a base backup.
+            Server.run(folder, "cp", "-a", "primary", name);
             Server.run(folder, "touch", name + "/standby.signal");
         }
         int port = Server.freePort();

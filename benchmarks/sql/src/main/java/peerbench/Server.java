@@ -15,9 +15,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A database server process. The kernel terminates it when the thread that started it exits, so no server outlives a
- * run, even after {@code kill -9}. Database servers refuse to run as root, so under root they run as the user {@code
- * nobody}.
+ * A database server process. The kernel terminates the server when the thread that started the server exits. No server
+ * therefore outlives a benchmark run, even if the benchmark is killed with {@code kill -9}. Database servers refuse to
+ * run as root, so if the benchmark runs as root, the servers run as the user {@code nobody}.
  */
 final class Server {
     private static final boolean ROOT = "root".equals(System.getProperty("user.name"));
@@ -28,7 +28,8 @@ final class Server {
     private final Path log;
 
     /**
-     * Starts a program from the PATH in the given directory. It receives {@code signal} when the starting thread dies.
+     * Finds a program on the PATH and starts it with the given working directory. The program receives {@code signal}
+     * when the thread that started it dies.
      */
     Server(Path folder, String signal, List<String> command) throws IOException {
         log = log(folder);
@@ -45,7 +46,7 @@ final class Server {
         }
     }
 
-    /** Runs a program to completion as the servers' user. */
+    /** Runs a program as the same user as the servers, and waits until the program exits. */
     static void run(Path folder, String... command) throws IOException, InterruptedException {
         int status = start(folder, "KILL", List.of(command)).waitFor();
         if (status != 0) {
@@ -69,7 +70,8 @@ final class Server {
     }
 
     /**
-     * Starts a benchmark class in a new JVM. The class must read lines from standard input and exit when it is closed.
+     * Starts a benchmark class in a new JVM. The class must read lines from standard input and exit when standard input
+     * is closed.
      */
     static Proc java(Path folder, List<String> flags, Class<?> main, List<String> words) throws IOException {
         List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));

@@ -22,8 +22,8 @@ final class Teller implements AutoCloseable {
         read = connection.prepareStatement("SELECT id, balance FROM account WHERE id IN (?, ?) ORDER BY id" + lock);
         change = connection.prepareStatement("UPDATE account SET balance = balance + ? WHERE id = ?");
         // Make the server prepare both statements now. Otherwise MariaDB's driver sends the PREPARE with the first
-        // execution, in a transaction that Galera may have aborted, and the driver cannot handle a PREPARE that fails
-        // there.
+        // execution, inside a transaction. Galera may have aborted that transaction, and the driver cannot handle the
+        // resulting failure of the PREPARE.
         read.getParameterMetaData();
         change.getParameterMetaData();
     }

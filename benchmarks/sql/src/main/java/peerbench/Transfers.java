@@ -25,7 +25,7 @@ final class Transfers {
     }
 
     private final Bank bank;
-    private final AtomicLongArray due; // The expected balances, from the acknowledged transfers.
+    private final AtomicLongArray due; // The expected balances, computed from the acknowledged transfers.
     private volatile Phase phase;
 
     Transfers(Bank bank, int accounts, long balance) {
@@ -57,7 +57,7 @@ final class Transfers {
         }
     }
 
-    /** Runs the clients, each on its own thread and with one transfer at a time. */
+    /** Runs the clients. Each client has its own thread and makes one transfer at a time. */
     Answers run(int clients, double warmUpSeconds, double measuredSeconds) throws Exception {
         phase = Phase.WARM_UP;
         ExecutorService threads = Executors.newFixedThreadPool(clients);

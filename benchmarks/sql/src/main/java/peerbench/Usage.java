@@ -3,7 +3,7 @@ package peerbench;
 import java.time.Duration;
 import java.util.stream.Stream;
 
-/** Cumulative resource usage of this process with its descendants, and of the whole machine. */
+/** Cumulative resource usage, measured both for this process (including its descendants) and for the whole machine. */
 record Usage(double seconds, double ownCpuSeconds, double machineCpuSeconds, long flushes) {
 
     static Usage now() {

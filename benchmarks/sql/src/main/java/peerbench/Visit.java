@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Measures steps on one open bank in one round, and builds their result rows. */
+/**
+ * Represents one round of the benchmark on one running {@link Bank}. It measures the steps and builds a result row for
+ * each step.
+ */
 final class Visit {
     static final int ACCOUNTS = 1_000;
     static final long BALANCE = 100_000;

@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The JVM's ahead-of-time cache from a training run of a system: the linked classes, and profiles of the methods that
- * are worth compiling. The processes of a variant with {@code aot=true} start from this cache. Requires Java 25 or
- * later ({@code WORKER_JAVA}).
+ * The JVM's ahead-of-time cache, which is created by a training run of a system. The cache holds the linked classes and
+ * the profiles of the methods that are worth compiling. The processes of a variant with {@code aot=true} start from
+ * this cache. These processes must run on Java 25 or later; {@code WORKER_JAVA} selects their JVM.
  */
 final class AotCache {
     private static final double TRAINING_SECONDS = 15;

@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * The {@code catchup} measurement. It kills a follower under a fixed-rate load and restarts it on its data directory
- * while the load continues. It measures how long the follower takes to catch up with the leader, and the effect on the
- * clients.
+ * The {@code catchup} measurement. It kills a follower under a fixed-rate load. While the load continues, the follower
+ * is restarted on its existing data directory. The results show how long the follower takes to catch up with the leader
+ * and how the clients are affected.
  */
 final class CatchUp extends Measurement {
     /** A follower counts as caught up if it lags by at most one heartbeat interval, since it cannot get any closer. */

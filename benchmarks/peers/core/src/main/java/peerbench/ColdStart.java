@@ -8,7 +8,7 @@ import java.util.Map;
 /**
  * The {@code cold} measurement. It compares the throughput of newly started processes with their throughput after
  * warm-up. It then kills the leader and measures the next leader's throughput. The load starts as soon as there is a
- * leader and never pauses.
+ * leader, and the load never pauses.
  */
 final class ColdStart extends Measurement {
     private static final String LOAD = "begin w512";
@@ -45,8 +45,8 @@ final class ColdStart extends Measurement {
     }
 
     /**
-     * Waits until {@code seconds} after {@code since}. Returns the number ({@code n}) or the rate ({@code ops}) of the
-     * responses since the previous call.
+     * Waits until {@code seconds} after {@code since}. Returns the number of responses since the previous call if
+     * {@code key} is {@code n}, or their rate if {@code key} is {@code ops}.
      */
     private static double answered(Cluster cluster, long since, double seconds, String key) throws Exception {
         long left = since + (long) (seconds * 1e9) - System.nanoTime();
@@ -78,7 +78,7 @@ final class ColdStart extends Measurement {
                 answered(cluster, now, 2, "n");
                 return answered(cluster, now, 5, "ops");
             }
-            silent |= !answers; // Responses before the first gap are still from the old leader.
+            silent |= !answers; // Until the responses first pause, they still come from the old leader.
         }
         return Double.NaN;
     }

@@ -15,7 +15,7 @@ import org.HdrHistogram.HistogramLogWriter;
 final class Histograms {
     private Histograms() {}
 
-    /** Returns the path of a row's histogram. */
+    /** Returns the path of the histogram file that belongs to a result row. */
     static Path file(Path results, Map<String, String> row) {
         String name = String.join("_", row.get("variant"), row.get("payload"), row.get("step"), row.get("round"));
         String folder = results.getFileName().toString().replaceAll("\\.txt$", "") + "-histograms";

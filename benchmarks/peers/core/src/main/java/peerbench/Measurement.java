@@ -20,7 +20,8 @@ abstract class Measurement {
     void finish() throws Exception {}
 
     /**
-     * Returns the warm-up time. A variant can extend it with {@code warm=SECONDS} for a system that warms up slowly.
+     * Returns the warm-up time. If a system warms up slowly, its variant can extend this time with {@code
+     * warm=SECONDS}.
      */
     double warmUpSeconds(Cluster cluster) {
         return Math.max(settings.number("warmup", 10), cluster.env.number("warm", 0));

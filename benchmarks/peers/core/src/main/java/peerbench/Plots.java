@@ -12,8 +12,9 @@ import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
 /**
- * Draws two charts for each step and payload size: every system's throughput (the median and range over the rounds) and
- * its latency percentiles (all rounds combined). Each chart is an SVG without scripts, fonts or links.
+ * Draws two charts for each step and payload size. The first chart shows every system's throughput, as the median and
+ * range over the rounds. The second chart shows every system's latency percentiles, for all rounds combined. Each chart
+ * is an SVG without scripts, fonts or links.
  */
 final class Plots {
     private static final int WIDTH = 760;

@@ -21,8 +21,8 @@ final class Recovery extends Measurement {
             Map<String, String> fill = cluster.loader.ask("fill " + count + " 512", 900);
             cluster.killAll();
             long bytes = cluster.dataBytes();
-            // Some systems refuse to start while the killed process still looks alive. Their variants set
-            // pause=SECONDS.
+            // Some systems refuse to start while the killed process still looks alive. The variants of those systems
+            // set pause=SECONDS to wait longer before the restart.
             Thread.sleep(cluster.env.number("pause", 2) * 1000L);
             double millis = firstAckMillis(cluster, 300);
             Map<String, String> row = row(cluster, "recovery", round);

@@ -12,10 +12,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A TCP proxy that simulates network delay between members. It forwards connections from each port of one address to
- * the same port of another, and delays every byte in both directions by a fixed time. Bandwidth is not limited as long
- * as at most {@link #UNDERWAY_BYTES} are in flight. The relay is a separate process, which exits when its standard
- * input is closed.
+ * A TCP proxy that simulates network delay between members. It listens on several ports and forwards each connection to
+ * the same port number at the members' address. Every byte is delayed by a fixed time, in both directions. Bandwidth is
+ * not limited as long as at most {@link #UNDERWAY_BYTES} are in flight. The relay is a separate process, which exits
+ * when its standard input is closed.
  *
  * <p>Arguments: the address to listen on, the members' address, the delay in microseconds, and the ports.
  */
@@ -57,7 +57,8 @@ public final class Relay {
                     try {
                         work.run();
                     } catch (IOException | InterruptedException e) {
-                        // A member has disconnected. The other side notices when its own connection is closed.
+                        // A member has disconnected. The member at the other end finds out when the relay closes that
+                        // member's connection too.
                     }
                 },
                 name);
@@ -81,8 +82,8 @@ public final class Relay {
     }
 
     /**
-     * Connects to a member, with retries. The member may still be starting, but its peer has already connected to the
-     * relay and assumes that the member is up.
+     * Connects to a member, with retries. Retries are needed because the target member may still be starting, while the
+     * calling member has already connected to the relay and therefore assumes that the target is up.
      */
     private SocketChannel connect(int port) throws IOException, InterruptedException {
         long first = System.nanoTime();

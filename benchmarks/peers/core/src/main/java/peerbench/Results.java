@@ -11,9 +11,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The results: one row per measurement, stored in a file as one line of key=value pairs. */
+/** The results, with one row per measurement. Each row is stored in a file as one line of key=value pairs. */
 final class Results {
-    /** The key of the histogram's path in a row that was read from a file. The histogram file may not exist. */
+    /**
+     * In a row that was read from a file, this key holds the path of the row's histogram. The histogram file might not
+     * exist.
+     */
     static final String HISTOGRAM = "histogram";
 
     final List<Map<String, String>> rows = new ArrayList<>();
@@ -37,7 +40,7 @@ final class Results {
         return row;
     }
 
-    /** Adds a row and appends it to the file immediately, so that it survives the failure of a later measurement. */
+    /** Adds a row and appends it to the file immediately, so that the row is not lost if a later measurement fails. */
     void record(Map<String, String> row, Path file) throws IOException {
         rows.add(row);
         String line = row.entrySet().stream()

@@ -10,10 +10,10 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * A load that a dedicated thread submits until it is stopped, with either a fixed number of outstanding requests
- * (closed loop) or a fixed rate (open loop). It reports the responses per time interval. In an open loop, latency is
- * measured from when a request was due, not from when it could be sent, so a stall counts against all the requests that
- * it delays.
+ * Submits requests on a dedicated thread until the load is stopped. The load has either a fixed number of outstanding
+ * requests (closed loop) or a fixed rate (open loop). Statistics of the responses are reported per time interval. In an
+ * open loop, latency is measured from the time when a request was due, not from the time when it was sent. A stall
+ * therefore adds to the latency of every request that the stall delays.
  */
 final class RunningLoad {
     private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -88,7 +88,10 @@ final class RunningLoad {
         }
     }
 
-    /** Waits until another request may be outstanding. Returns false if the load is stopped during the wait. */
+    /**
+     * Waits until the limit on outstanding requests allows another request. Returns false if the load is stopped during
+     * the wait.
+     */
     private boolean acquire() {
         try {
             while (!slots.tryAcquire(100, TimeUnit.MILLISECONDS)) {
@@ -142,7 +145,7 @@ final class RunningLoad {
         return new Stretch(seconds, answered, errors.get());
     }
 
-    /** Stops submitting and waits for the outstanding responses. Returns false if some did not arrive. */
+    /** Stops submitting and waits for the outstanding responses. Returns false if some responses did not arrive. */
     boolean stop() throws InterruptedException {
         stopped = true;
         thread.join();

@@ -1,8 +1,9 @@
 package peerbench;
 
 /**
- * A workload: {@code w512} is writes with 512 outstanding, {@code r64} is linearizable reads with 64 outstanding, and
- * {@code o50000} is an open loop of 50,000 writes per second, regardless of how fast the system responds.
+ * A workload. For example, {@code w512} keeps 512 writes outstanding, and {@code r64} keeps 64 linearizable reads
+ * outstanding. {@code o50000} is an open loop: it sends 50,000 writes per second, regardless of how fast the system
+ * responds.
  */
 record Step(Kind kind, int number) {
     enum Kind {

@@ -5,9 +5,12 @@ import static peerbench.Results.put;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The {@code load} measurement: the throughput, latency and resource usage of each step, on one cluster. */
+/**
+ * The {@code load} measurement: it runs each workload ({@link Step}) on the same cluster and records the throughput,
+ * latency and resource usage.
+ */
 final class Steps extends Measurement {
-    /** The clusters that keep running between rounds, with {@code --together}. */
+    /** The clusters that keep running between rounds if {@code --together} is set. */
     private final Map<Variant, Cluster> running = new HashMap<>();
 
     Steps(Settings settings, Results results) {
@@ -37,7 +40,8 @@ final class Steps extends Measurement {
     }
 
     /**
-     * Warms up every step, because each may run code that the others do not. Only the first gets the full warm-up time.
+     * Warms up every step, because each step may run code that the other steps do not. Only the first step gets the
+     * full warm-up time.
      */
     private void warmUp(Cluster cluster) throws Exception {
         double warm = warmUpSeconds(cluster);
@@ -101,8 +105,9 @@ final class Steps extends Measurement {
 
     private record Sample(long nanos, double cpu, double clientCpu, double machineCpu, double allocated, Disk disk) {
         /**
-         * Takes a sample. The load generator is busy and cannot be queried, so it sends its allocated bytes with its
-         * note. They count only if its process is also a replica.
+         * Takes a sample. The load generator is busy and cannot be queried, so it reports its allocated bytes in the
+         * output lines that announce the start and end of the measurement. Those bytes are counted only if the load
+         * generator's process also runs a replica.
          */
         static Sample take(Cluster c, double loaderAllocated) {
             double allocated = c.replicas.stream()

@@ -14,7 +14,8 @@ import java.util.TreeMap;
 /**
  * The table of a {@link Sweep}'s results for one variant: commands per second, with a row for each command size and a
  * column for each number of outstanding requests. More outstanding requests should never reduce throughput. A cell is
- * marked if they did, or if there were elections or errors.
+ * highlighted if its throughput is more than 10% below that of a cell to its left, or if there were elections or
+ * errors.
  */
 final class Surface {
     private static final double LOSS = 0.1;

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * The {@code sweep} measurement: writes of various sizes, each with various numbers of outstanding requests. {@link
- * Surface} prints the results.
+ * The {@code sweep} measurement. It measures writes for each combination of command size and number of outstanding
+ * requests. {@link Surface} prints the results.
  */
 final class Sweep extends Measurement {
     /** Stands for the maximum number of outstanding requests that the system accepts. */
@@ -28,7 +28,8 @@ final class Sweep extends Measurement {
                 warmUp(cluster, payloads[next]);
                 boolean well = true;
                 while (well
-                        && next < payloads.length) { // If a size fails, the next size gets a new cluster.
+                        // If the measurement of one size fails, the next size gets a new cluster.
+                        && next < payloads.length) {
                     well = isMeasured(cluster, payloads[next++], round);
                 }
             }
@@ -61,7 +62,7 @@ final class Sweep extends Measurement {
         int most = openMax(cluster, payload);
         int outstanding = open.equals(LIMIT) ? most : Integer.parseInt(open);
         if (outstanding > most) {
-            return; // This would measure only rejections.
+            return; // With more outstanding requests than the system accepts, the run would measure only rejections.
         }
         double settle = settings.number("settle", 1);
         double measure = settings.number("measure", 3);

@@ -19,7 +19,7 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures the path from commands to a chosen batch. The batcher combines 64 commands of 128 bytes into one value. A
- * single-member group, whose journal is durable immediately, chooses and executes that value.
+ * single-member group chooses and executes that value. The group's journal reports every write as durable immediately.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -57,7 +57,8 @@ public class CodecBenchmark {
     }
 
     /**
-     * Encodes the head of an {@code Accept}. The body of 4,096 bytes is shared and is not encoded here.
+     * Encodes the head of an {@code Accept} frame. The frame's body is the value of 4,096 bytes, which is shared
+     * instead of copied and is not encoded here.
      *
      * @return the head
      */

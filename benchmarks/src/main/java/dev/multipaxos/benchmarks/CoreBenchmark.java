@@ -18,8 +18,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures the time and the allocated bytes ({@code gc.alloc.rate.norm}) per slot in the protocol alone, summed over
- * all members of the group. No disk, network, codec or threads are involved.
+ * Measures the cost of the protocol alone, as the time and the allocated bytes ({@code gc.alloc.rate.norm}) per slot.
+ * Both figures are summed over all members of the group. No disk, network, codec or threads are involved.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -55,7 +55,7 @@ public class CoreBenchmark {
     }
 
     /**
-     * Proposes 64 slots in one turn.
+     * Proposes 64 slots in one turn (one iteration of the event loop).
      *
      * @return the last slot executed
      */

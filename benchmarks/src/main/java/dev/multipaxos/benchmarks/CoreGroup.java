@@ -16,12 +16,15 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A group of replicas and their drivers, all running on the caller's thread. The journal stores no data and is durable
- * immediately, and the network is a queue. Only the cost of the protocol remains.
+ * A group of replicas and their drivers, all running on the caller's thread. The journal stores no data and reports
+ * every write as durable immediately. The network is a queue. Only the cost of the protocol remains.
  */
 public final class CoreGroup {
 
-    /** The number of slots between two ticks. At 10 ms per tick, this corresponds to 6,400 slots per second. */
+    /**
+     * The number of slots that are proposed between two ticks. A tick is the protocol's unit of time. At 10 ms per
+     * tick, this corresponds to 6,400 slots per second.
+     */
     private static final int SLOTS_PER_TICK = 64;
 
     private static final int TICKS_TO_ELECT = 1_000;
@@ -74,7 +77,8 @@ public final class CoreGroup {
     }
 
     /**
-     * Proposes values in one turn and delivers messages until none are left. All values are then chosen and executed.
+     * Proposes values in one turn (one iteration of the event loop), and then delivers messages until none are left.
+     * All values are then chosen and executed.
      *
      * @param value the value to propose in each slot
      * @param slots the number of slots
@@ -99,7 +103,7 @@ public final class CoreGroup {
     }
 
     /**
-     * Ends the leader's turn and delivers messages until none are left.
+     * Ends the leader's turn, which flushes its outgoing messages, and then delivers messages until none are left.
      *
      * @return the last slot that the leader has executed
      */
@@ -125,7 +129,8 @@ public final class CoreGroup {
 
     private void deliverAll() {
         while (!network.isEmpty()) {
-            // Consecutive messages for one node form one turn, as when a real node drains its mailbox.
+            // A node handles its consecutive messages in one turn, as a real node does with the messages in its input
+            // queue.
             int to = network.getFirst().to();
             Node node = nodes.get(to - 1);
             for (Parcel next = network.peek(); next != null && next.to() == to; next = network.peek()) {

@@ -17,7 +17,8 @@ import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.infra.Blackhole;
 
 /**
- * Measures the cost of passing an event to the event loop's mailbox, with producer and consumer running concurrently.
+ * Measures the cost of passing an event to the event loop's mailbox (its input queue) while the producer and the
+ * consumer run concurrently.
  */
 @State(Scope.Group)
 @BenchmarkMode(Mode.AverageTime)
@@ -44,7 +45,7 @@ public class MailboxBenchmark {
     }
 
     /**
-     * Drains all queued events, as one turn of the loop does.
+     * Drains all queued events, as one iteration of the event loop does.
      *
      * @param letters consumes the events
      */

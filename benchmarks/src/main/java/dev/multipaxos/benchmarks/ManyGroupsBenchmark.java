@@ -37,7 +37,10 @@ public class ManyGroupsBenchmark {
     private CoreGroup[] all = new CoreGroup[0];
     private int next;
 
-    /** Bootstraps the groups, with the small windows that running many groups requires. */
+    /**
+     * Bootstraps the groups. Each group has a small pipeline window and keeps few slots in memory, as is necessary when
+     * many groups run together.
+     */
     @Setup
     public void found() {
         Parameters small = new Parameters(64, 128, 5, 25, 1, 256 << 10, 32L << 20, 64L << 10);

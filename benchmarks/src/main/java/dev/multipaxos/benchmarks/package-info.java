@@ -1,4 +1,6 @@
-/** JMH microbenchmarks. Run them with {@code java -jar benchmarks/target/benchmarks.jar}. They are not published. */
+/**
+ * JMH microbenchmarks. Run them with {@code java -jar benchmarks/target/benchmarks.jar}. This module is not published.
+ */
 @NullMarked
 package dev.multipaxos.benchmarks;
 

@@ -19,7 +19,7 @@ class CoreGroupTest {
         for (int round = 1; round <= 1_000; round++) {
             assertThat(group.propose(value, 10)).isEqualTo(10L * round);
         }
-        group.tick(); // no later message carries the last watermark
+        group.tick(); // without a tick, no message would inform the followers that the last slots are chosen
 
         assertThat(group.executed()).hasSize(size).containsOnly(10_000L);
     }

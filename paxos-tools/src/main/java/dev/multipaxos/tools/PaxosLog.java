@@ -3,8 +3,8 @@ package dev.multipaxos.tools;
 import picocli.CommandLine.Command;
 
 /**
- * The command {@code bin/paxos-log}: the subcommands of {@link Paxos} that read directories, under their original
- * program name.
+ * The command {@code bin/paxos-log}. It offers only those subcommands of {@link Paxos} that read directories. {@code
+ * paxos-log} is the program name under which these subcommands were first provided.
  */
 @Command(
         name = "paxos-log",

@@ -14,7 +14,7 @@ import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The base class of the programs. Each consists only of subcommands and reports a failure in one line. */
+/** The base class of the programs. Each program consists only of subcommands, and reports a failure in one line. */
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields and reads the options
 abstract class Program implements Runnable {
 
@@ -68,7 +68,10 @@ abstract class Program implements Runnable {
                 .setExecutionExceptionHandler(failed);
     }
 
-    /** {@return a hint for picocli's own errors} This program's own messages already contain advice. */
+    /**
+     * {@return a hint to append to an error that picocli itself reports} The hint is empty for this program's own
+     * errors, because their messages already contain advice.
+     */
     private static String advice(ParameterException failure) {
         if (failure.getClass() == ParameterException.class) {
             return "";

@@ -8,16 +8,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns zones and quorums to the members of a restored cluster. They come from the options, or by default from the
- * old cluster.
+ * Assigns zones and quorums to the members of a restored cluster. The zones and quorums come from the command-line
+ * options. If an option is not given, the old cluster's setting is used.
  */
 final class QuorumLayout {
 
     private QuorumLayout() {}
 
     /**
-     * Builds the new membership. It fails with {@link CommandFailed} if the old zones or quorums do not fit the new
-     * members and no option replaces them.
+     * Builds the new membership. Throws {@link CommandFailed} if the old zones or quorums do not fit the new members,
+     * unless an option specifies new zones or quorums.
      *
      * @param members the new members, without zones
      * @param old the old cluster's membership

@@ -17,9 +17,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind the protocol's name for the record kind
  * @param detail the fields other than slot and value, or an empty string
- * @param value the commands of the value or the content of a snapshot, or null if there is none
- * @param chosenUpTo the end of the prefix that the record marks as chosen, or -1 if it marks none
- * @param peerStorageRecord the peer whose storage id the record pins, or null
+ * @param value the record's payload, which is either the commands of a log value or the content of a snapshot. It is
+ *     null if the record has no payload.
+ * @param chosenUpTo the last slot of the log prefix that the record marks as chosen, or -1 if the record marks no
+ *     prefix as chosen
+ * @param peerStorageRecord the peer and its storage id if this record stores a peer's storage id, or null otherwise
  */
 record RecordText(
         String kind,

@@ -69,7 +69,10 @@ final class RotateKeysCommand implements Callable<Integer> {
         }
     }
 
-    /** A witness can delete its old journal only after the leader has taken a snapshot that covers it. */
+    /**
+     * Asks the leader for snapshots until the witness has finished its key rotation. A witness can delete its old
+     * journal only after the leader has taken a snapshot that covers that journal.
+     */
     private static void supplySnapshots(
             Operator operator, ClusterStatusProbe clusterStatusProbe, String witness, CompletableFuture<?> rotation) {
         for (long millis = FIRST_WAIT_MILLIS; !endsWithin(rotation, millis); millis *= 2) {

@@ -78,8 +78,8 @@ final class SafeToStopCommand implements Callable<Integer> {
     }
 
     /**
-     * {@return the members that must not be stopped, with the reasons} Each member is evaluated as if it were the last
-     * of the set to stop.
+     * {@return the members that must not be stopped, with the reasons} Each member is evaluated on the assumption that
+     * all other members in {@code stopped} have already stopped.
      */
     static Map<Integer, String> unsafe(ClusterStatusProbe clusterStatusProbe, Set<Integer> stopped) {
         Map<Integer, String> unsafe = new TreeMap<>();

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * A value from a command-line option or a settings file.
  *
  * @param value the value as typed, without surrounding spaces
- * @param place the option, or the file and line
+ * @param place where the value was specified: either the name of an option, or a file and a line number
  * @param directory the base directory for relative paths
  */
 record Setting(String value, String place, Path directory) {
@@ -25,8 +25,8 @@ record Setting(String value, String place, Path directory) {
     }
 
     /**
-     * {@return the value as a path} A leading {@code ~} is expanded here, because it is not expanded in a settings
-     * file, or by a shell after an equals sign.
+     * {@return the value as a path} This method expands a leading {@code ~} itself. No shell processes the values in a
+     * settings file, and a shell does not expand a {@code ~} that follows the equals sign of an option.
      */
     Path path() {
         try {

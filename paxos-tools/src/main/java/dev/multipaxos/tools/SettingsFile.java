@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 
 /**
  * Reads a file of settings: lines of {@code name = value}. A {@code #} at the start of a line or after a space begins a
- * comment, unless it is inside a quoted value. {@link java.util.Properties} would remove the backslashes of a Windows
- * path, and would keep comments as part of the value.
+ * comment, unless the {@code #} is inside a quoted value. This class does not use {@link java.util.Properties}, because
+ * that class would remove the backslashes of a Windows path and would keep comments as part of the value.
  */
 final class SettingsFile {
 
@@ -35,7 +35,7 @@ final class SettingsFile {
      * Reads a settings file.
      *
      * @param names the allowed setting names
-     * @return the settings by name, except those with an empty value
+     * @return the settings by name, omitting settings whose value is empty
      */
     static Map<String, Setting> read(Path file, Set<String> names) {
         List<String> lines = lines(file);

@@ -35,7 +35,8 @@ final class SurvivingReplica implements DirectoryVisitor {
     private long storageId;
     private long snapshotSlot;
     private SlotRanges readable = SlotRanges.EMPTY;
-    private final Map<Integer, Long> peers = new HashMap<>(); // The pinned storage id of each peer.
+    // The storage id that this member has recorded for each peer.
+    private final Map<Integer, Long> peers = new HashMap<>();
 
     private SurvivingReplica(Path directory) {
         this.directory = directory;
@@ -131,8 +132,9 @@ final class SurvivingReplica implements DirectoryVisitor {
     }
 
     /**
-     * {@return whether the two cannot be members of one cluster} Clusters that were bootstrapped with the same
-     * configuration differ in their storage ids.
+     * {@return whether this member and the other member must belong to different clusters} Two clusters that were
+     * bootstrapped with the same configuration have the same cluster id, so this method also compares the storage ids
+     * that the members have recorded for each other.
      */
     boolean isOfOtherClusterThan(SurvivingReplica other) {
         return cluster != other.cluster
@@ -167,9 +169,10 @@ final class SurvivingReplica implements DirectoryVisitor {
     }
 
     /**
-     * {@return whether this member is the better source for recovery} A member wins if its chosen prefix covers all
-     * slots that the other has seen. Otherwise the votes at the higher ballot win, because that ballot's leader has
-     * proposed again every value that may have been chosen earlier.
+     * {@return whether this member is the better source for recovery} One member is better if its chosen prefix covers
+     * all slots that the other member has seen. If that is true of neither member, the member that voted at the higher
+     * ballot is better. The reason is that the leader of that ballot has re-proposed every value that may have been
+     * chosen earlier.
      */
     boolean isBetterThan(SurvivingReplica other) {
         long restorable = restorableUpTo();

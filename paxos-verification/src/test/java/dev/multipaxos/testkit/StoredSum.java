@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** A sum in a store that outlives its node: {@link #reopened} returns what the next process would find. */
+/**
+ * Keeps a sum in a store that outlives its node. {@link #reopened} returns the store as the next process would find it.
+ */
 class StoredSum extends Counter implements DurableStateMachine<Long, Long> {
 
     private final Map<Bytes, Entry> entries = new HashMap<>();
@@ -21,7 +23,7 @@ class StoredSum extends Counter implements DurableStateMachine<Long, Long> {
 
     StoredSum() {}
 
-    /** Creates a store that already holds a sum, and returns {@code slot} from {@link #open}. */
+    /** Creates a store that already holds a sum. Its {@link #open} method returns {@code slot}. */
     StoredSum(long sum, long slot) {
         this.sum = sum;
         this.slot = slot;
@@ -41,7 +43,10 @@ class StoredSum extends Counter implements DurableStateMachine<Long, Long> {
         return next;
     }
 
-    /** {@return the store as a version without bindings would have written it} */
+    /**
+     * {@return a copy of the store without its binding (the link to its data directory), as a library version without
+     * bindings would have written it}
+     */
     StoredSum withoutBinding() throws WireException {
         StoredSum next = reopened();
         Bytes key = Bytes.utf8("v");

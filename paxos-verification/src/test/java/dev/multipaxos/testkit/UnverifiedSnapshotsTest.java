@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests applications whose snapshots are unreadable or only partly read on all members, and checks that a fixed version
- * recovers all data.
+ * Tests applications with a snapshot bug: on every member, the snapshot is either unreadable or only partly read.
+ * Checks that a corrected version of the application recovers all data.
  */
 @Timeout(120)
 class UnverifiedSnapshotsTest {
@@ -193,8 +193,8 @@ class UnverifiedSnapshotsTest {
     }
 
     /**
-     * Runs a buggy application twice, each time with a snapshot and a crash of every member. Then checks that the fixed
-     * application has all commands.
+     * Runs a buggy application twice. In each run, every member takes a snapshot and then crashes. The method then
+     * starts the corrected application and checks that no command was lost.
      */
     private void assertRecoversAfterFix(int size, Program fault, Program correction) {
         startAll(size, fault);
@@ -319,7 +319,10 @@ class UnverifiedSnapshotsTest {
         assertThat(machines[1].all).isEqualTo(numbers(5));
     }
 
-    /** Corrupts a verified snapshot to which the log was trimmed, and then takes a newer, unverified snapshot. */
+    /**
+     * Lets the node trim its log up to a verified snapshot (a snapshot that has been restored successfully). Then
+     * corrupts that snapshot and takes a newer, unverified snapshot.
+     */
     private void corruptVerifiedSnapshotAndTakeAnother(Program program) {
         startAll(1, Program.RIGHT);
         propose(5);
@@ -392,7 +395,7 @@ class UnverifiedSnapshotsTest {
         crashAll(1);
         assertThatThrownBy(() -> start(1, 1, Program.WRITES_NOTHING, little, disks[1]))
                 .hasMessageContaining("The next start skips");
-        start(1, 1, Program.WRITES_NOTHING, little, disks[1]); // A supervisor restarts it unnoticed.
+        start(1, 1, Program.WRITES_NOTHING, little, disks[1]); // As if a supervisor had restarted the node unnoticed.
         propose(500);
         await(() -> nodes.get(0).status().snapshot().slot() > 0);
         crashAll(1);

@@ -42,7 +42,10 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class VersionsTest {
 
-    /** Returns the version at which a command is executed. Its state is the sum of these versions. */
+    /**
+     * A state machine that returns, for each command, the application version at which the command is executed. The
+     * state is the sum of these versions.
+     */
     private static final class Versions implements StateMachine<Bytes, Long> {
         private long sum;
         private boolean touched;
@@ -77,7 +80,7 @@ class VersionsTest {
     private Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
     private Limits limits = Limits.defaults();
     private volatile boolean dropsUpgrades;
-    private volatile int upgradeSender; // The last member whose level upgrade was dropped.
+    private volatile int upgradeSender; // The last member whose feature-level upgrade was dropped.
     private int earlier; // The member that pretends to run the first library version.
     private Versions last = new Versions(); // The state machine of the most recent start.
 
@@ -106,7 +109,10 @@ class VersionsTest {
         return node;
     }
 
-    /** Returns a transport that drops level upgrades while {@code dropsUpgrades} is set, and records their sender. */
+    /**
+     * Returns a transport that drops messages that raise the cluster's feature levels, as long as {@code dropsUpgrades}
+     * is set. The transport records the sender of each dropped message.
+     */
     private Transport watched(int id) {
         Transport transport = network.transport(id);
         return (Transport) Proxy.newProxyInstance(
@@ -191,7 +197,8 @@ class VersionsTest {
         Cluster.await(() -> upgradeSender != 0);
         int leader = upgradeSender;
         MemoryStorage disk = requireNonNull(disks.get(leader));
-        Cluster.await(() -> !disk.required().equals(Bytes.EMPTY)); // Earlier library versions can no longer open it.
+        // Earlier library versions can no longer open this disk.
+        Cluster.await(() -> !disk.required().equals(Bytes.EMPTY));
 
         nodes.values().forEach(PaxosNode::close);
         dropsUpgrades = false;
@@ -324,7 +331,7 @@ class VersionsTest {
         Cluster.await(() -> connectedTo(follower) == 2);
 
         MembershipChange change =
-                // It is needed until the change is settled.
+                // The follower that is being removed is still needed until the change is complete.
                 requireNonNull(nodes.get(leader)).members().remove(follower);
         Cluster.await(() -> change.future().isDone()
                 || change.progress()

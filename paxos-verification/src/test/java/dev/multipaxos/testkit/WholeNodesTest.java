@@ -212,7 +212,7 @@ class WholeNodesTest {
             for (int id = 1; id <= 3; id++) {
                 cluster.crash(id);
             }
-            cluster.startAll(); // Each node waits out any lease that it may have granted.
+            cluster.startAll(); // Each node waits until any lease that it may have granted has expired.
             assertThat(cluster.node(2).propose(1L).join()).isEqualTo(62);
         }
     }

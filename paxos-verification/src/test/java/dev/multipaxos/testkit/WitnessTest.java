@@ -88,7 +88,7 @@ class WitnessTest {
             assertThat(kept).isGreaterThan(1);
             for (int i = 0; witness.status().snapshot().slot() == kept; i++) {
                 assertThat(i).isLessThan(100);
-                fill(cluster.node(1)); // Repeats until a newer snapshot replaces it and the log is trimmed.
+                fill(cluster.node(1)); // Repeats until the witness has a newer snapshot and the log is trimmed.
             }
             long sum = get(cluster.node(1).propose(1L));
             cluster.crash(1); // Node 1 never returns.

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nodes and clients notice that they have reached another cluster, or an outdated view of their own. */
+/**
+ * Checks that nodes and clients notice when they have reached another cluster, or a node with an outdated view of their
+ * own cluster.
+ */
 @Timeout(180)
 class WrongClusterTest {
 

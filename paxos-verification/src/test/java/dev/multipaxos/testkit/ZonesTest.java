@@ -107,7 +107,7 @@ class ZonesTest {
             cluster.crash(id);
             join(new Member(id, "local:" + id, "zone-" + id));
         }
-        // After the leader has served a read for a member, it knows the member's new zone.
+        // The leader knows a member's new zone once it has served a read for that member.
         for (int id = 4; id <= 5; id++) {
             get(cluster.node(id).read(Consistency.LINEARIZABLE, () -> 0L));
         }

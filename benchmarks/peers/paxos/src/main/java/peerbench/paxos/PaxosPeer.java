@@ -41,13 +41,15 @@ import peerbench.Replica;
  * <li>{@code shared=false} runs the protocol and the connections on separate threads.
  * <li>{@code loop=true} fsyncs the journal on the protocol thread.
  * <li>{@code lease=true} uses lease reads.
- * <li>{@code proved=true} retains only as much log as a member that has verified a snapshot by restoring it.
+ * <li>{@code proved=true} retains no extra log for unverified snapshots, as if the member had already verified a
+ *     snapshot by restoring it.
  * <li>{@code tls=true} encrypts all connections.
  * <li>{@code read} sets the freshness of reads: {@code quorum}, {@code age} (at most one second old), {@code bookmark}
  *     or {@code local}.
  * <li>{@code replicas=5} sets the number of replicas.
  * <li>{@code metrics=true} records Prometheus metrics.
- * <li>{@code codec=own} decodes commands with an application codec, which the leader must run on another thread.
+ * <li>{@code codec=own} decodes commands with an application-defined codec instead of a built-in codec. The leader must
+ *     run such a codec on another thread.
  * </ul>
  */
 public final class PaxosPeer implements Peer {
@@ -164,8 +166,9 @@ public final class PaxosPeer implements Peer {
             }
 
             /**
-             * Returns the client's own limit, or a member's limit per client if that is reached first. A member allows
-             * one client a quarter of its pending bytes, including a header for each command.
+             * Returns the client's own limit on writes in flight, or a member's per-client limit if that limit is
+             * reached first. One client may use a quarter of a member's limit on pending bytes, and each command's
+             * header counts towards that quarter.
              */
             @Override
             public int openMax(int payload) {
@@ -173,7 +176,9 @@ public final class PaxosPeer implements Peer {
                 int own = Math.min(CLIENT_CALLS, CLIENT_BYTES / payload);
                 return waiting < Limits.SESSION_WINDOW
                         ? (int) Math.min(own, waiting)
-                        : own; // The client sends at most one session window at a time.
+                        // The client sends at most SESSION_WINDOW commands at a time, so it cannot exceed the member's
+                        // limit.
+                        : own;
             }
 
             @Override

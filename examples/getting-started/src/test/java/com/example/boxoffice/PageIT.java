@@ -37,9 +37,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Follows {@code docs/guide/getting-started.md} from top to bottom. It runs the shell commands that install the
- * program, start members and clients, or kill a member, and waits for the output that the page shows after each. When
- * the page builds a changed program, the test overwrites the first build while the members are running. Only the ports
- * differ from the page.
+ * program, start members and clients, or kill a member, and after each command it waits for the output that the page
+ * shows. When the page builds a changed program, the test overwrites the first build while the members are running. The
+ * test differs from the page only in the ports that it uses.
  */
 class PageIT {
 
@@ -86,7 +86,7 @@ class PageIT {
                 .results()
                 .forEach(shown -> processesOnPage.put(shown.group(2), Integer.valueOf(shown.group(1))));
 
-        int begin = 0; // the index of the first output line of the latest shell block
+        int begin = 0; // the index at which the output of the latest shell block begins
         boolean ran = false; // whether the latest shell block was executed
         boolean isBuilt = false; // Maven has done the first build before this test.
         Matcher block = BLOCK.matcher(page);
@@ -206,7 +206,7 @@ class PageIT {
         return process;
     }
 
-    /** Finds free ports. All sockets stay open until the end, so that the ports are distinct. */
+    /** Finds free ports. All sockets stay open until the last port has been found, so that the ports are distinct. */
     private static String freeAddresses() {
         List<ServerSocket> held = new ArrayList<>();
         try {

@@ -16,7 +16,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the simulation reports the deliberate bug of {@code docs/guide/getting-started.md} as shown there. */
+/**
+ * Checks that the simulation finds the deliberate bug in {@code docs/guide/getting-started.md}, and that the failure
+ * message matches the message on that page.
+ */
 class PageTest {
 
     private static final Path PAGE = Path.of("..", "..", "docs", "guide", "getting-started.md");

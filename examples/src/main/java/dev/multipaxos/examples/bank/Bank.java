@@ -171,7 +171,7 @@ public final class Bank implements Callable<Integer> {
         return lines.isEmpty() ? "?" : lines.get(lines.size() - 1);
     }
 
-    /** Waits until all replicas are equal and have the full total. */
+    /** Waits until all replicas report the same data and their balances add up to the expected total. */
     private boolean awaitEqual(PrintWriter out, String what) throws InterruptedException {
         for (int i = 0; i < TIMEOUT_SECONDS; i++) {
             List<String> copies = members.stream()

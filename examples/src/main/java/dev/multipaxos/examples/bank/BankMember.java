@@ -61,7 +61,7 @@ public final class BankMember {
         }
     }
 
-    /** Prints the total and a digest of the local replica, without contacting other members. */
+    /** Prints the total balance and a digest of the balances in the local replica, without contacting other members. */
     private static void printStatus(SqlDatabase database) {
         List<SqlRow> balances = database.query(Consistency.LOCAL, "SELECT balance FROM account ORDER BY id");
         long total = balances.stream().mapToLong(row -> row.getLong("balance")).sum();

@@ -18,7 +18,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Three member processes, one of which stays offline until it can no longer catch up from the others' journals. */
+/**
+ * Runs three member processes. One member stays offline until it can no longer catch up from the journals of the other
+ * members.
+ */
 final class BigCluster implements AutoCloseable {
     /** The id of the member that goes offline. */
     static final int OFFLINE = 3;
@@ -97,7 +100,7 @@ final class BigCluster implements AutoCloseable {
         return files(name -> name.startsWith("journal-"));
     }
 
-    /** Returns the files of the online members whose names match. */
+    /** Returns the files in the online members' data directories, filtered by file name. */
     private List<Path> files(Predicate<String> names) throws IOException {
         List<Path> found = new ArrayList<>();
         for (int id = 1; id <= MEMBERS; id++) {
@@ -112,8 +115,8 @@ final class BigCluster implements AutoCloseable {
     }
 
     /**
-     * Writes until all current journal segments have been deleted. Only a snapshot then covers their slots, so the
-     * offline member needs a snapshot transfer.
+     * Writes commands until the online members have deleted all journal segments that exist now. The slots in those
+     * segments are then covered only by a snapshot, so the offline member needs a snapshot transfer.
      *
      * @return the total number of executed commands
      */

@@ -12,9 +12,9 @@ import java.io.InputStream;
 import java.util.SplittableRandom;
 
 /**
- * A state of any size that uses no memory, because it is generated from a digest of the commands so far. A snapshot
- * writes out the full state, and a restore verifies every word. Commands and queries both return the number of executed
- * commands.
+ * A state that can have any size without occupying memory, because its content is generated from a digest of the
+ * commands executed so far. A snapshot writes out the full state, and a restore verifies every 8-byte word of the
+ * snapshot. Commands and queries both return the number of executed commands.
  */
 final class BigState implements StateMachine<Bytes, Long> {
     private static final int BUFFER_BYTES = 64 << 10;

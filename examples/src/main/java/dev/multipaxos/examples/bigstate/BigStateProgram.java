@@ -8,7 +8,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /**
- * Demonstrates a replicated state that is larger than memory, and measures its transfer to a member that was offline.
+ * Demonstrates a replicated state that is larger than memory, and measures the transfer of that state to a member that
+ * was offline.
  */
 @Command(
         name = "bigstate",

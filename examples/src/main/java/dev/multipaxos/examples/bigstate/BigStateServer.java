@@ -22,7 +22,10 @@ import picocli.CommandLine.Option;
 final class BigStateServer implements Callable<Integer> {
     static final int SEGMENT_BYTES = 1 << 20;
 
-    /** A small pipeline window keeps few slots in memory, so that a member that was offline needs a snapshot. */
+    /**
+     * With a small pipeline window, the members keep few slots in memory. A member that was offline therefore cannot
+     * catch up from their memory and needs a snapshot.
+     */
     private static final int ALPHA = 32;
 
     @Option(names = "--id", required = true, description = "This member's id.")

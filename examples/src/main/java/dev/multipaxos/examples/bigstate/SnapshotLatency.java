@@ -23,8 +23,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Measures write latency without snapshot activity, while both online members write a snapshot, and while one of them
- * sends its snapshot to a member that was offline.
+ * Measures write latency in three phases. In the first phase, there is no snapshot activity. In the second, both online
+ * members write a snapshot. In the third, one of these members sends its snapshot to a member that was offline.
  */
 @Command(
         name = "measure",

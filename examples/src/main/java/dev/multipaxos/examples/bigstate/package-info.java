@@ -1,6 +1,6 @@
 /**
- * A state that is larger than the members' memory. It shows that snapshots are streamed, and measures the cost of a
- * snapshot transfer.
+ * A state that is larger than the members' memory. This example shows that snapshots are streamed, and measures the
+ * cost of a snapshot transfer.
  */
 @NullMarked
 package dev.multipaxos.examples.bigstate;

@@ -23,17 +23,16 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 
 /**
- * A replicated counter for a service manager or Kubernetes. It reads its configuration from environment variables,
- * serves health probes over HTTP, and shuts down on SIGTERM. See {@code docs/guide/containers.md}.
+ * A member of a replicated counter that is meant to run under a service manager or Kubernetes. It reads its
+ * configuration from environment variables, serves health probes over HTTP, and shuts down on SIGTERM. See {@code
+ * docs/guide/containers.md}.
  *
- * <table>
- * <caption>Environment variables</caption>
- * <tr><td>{@code POD_NAME}</td><td>{@code counter-0} for member 1, {@code counter-1} for member 2, …</td></tr>
- * <tr><td>{@code MEMBERS}</td><td>the member list, {@code 1=counter-0.counter:7001,…}</td></tr>
- * <tr><td>{@code LISTEN}</td><td>the listen address for other members, {@code 0.0.0.0:7001}</td></tr>
- * <tr><td>{@code HTTP}</td><td>the listen address for probes and callers, {@code 0.0.0.0:8080}</td></tr>
- * <tr><td>{@code DATA}</td><td>the data directory</td></tr>
- * </table>
+ * <table> <caption>Environment variables</caption> <tr><td>{@code POD_NAME}</td><td>{@code counter-0} for member 1,
+ * {@code counter-1} for member 2, …</td></tr> <tr><td>{@code MEMBERS}</td><td>the member list, such as {@code
+ * 1=counter-0.counter:7001,…}</td></tr> <tr><td>{@code LISTEN}</td><td>the address on which this member listens for
+ * other members, such as {@code 0.0.0.0:7001}</td></tr> <tr><td>{@code HTTP}</td><td>the address on which this member
+ * listens for probes and callers, such as {@code 0.0.0.0:8080}</td></tr> <tr><td>{@code DATA}</td><td>the data
+ * directory</td></tr> </table>
  */
 public final class CounterMember {
     private final PaxosNode<Long, Long> node;

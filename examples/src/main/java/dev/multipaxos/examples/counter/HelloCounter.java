@@ -24,7 +24,7 @@ import java.time.Duration;
  * java -cp examples/target/examples.jar dev.multipaxos.examples.counter.HelloCounter 3
  * </pre>
  *
- * <p>Each process adds one, prints the value that it reads back, and keeps running until you press Ctrl+C.
+ * <p>Each process adds 1 to the counter, prints the value that it reads back, and keeps running until you press Ctrl+C.
  */
 public final class HelloCounter implements StateMachine<Long, Long> {
     private long value;

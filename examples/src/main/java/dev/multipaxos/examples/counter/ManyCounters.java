@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * Keeps one counter per customer, each in its own group. Start three processes with the ids 1, 2 and 3, each followed
- * by some customer names.
+ * Keeps one counter per customer, and runs each counter in its own group. Start three processes. The first argument of
+ * each process is its id (1, 2 or 3), and the remaining arguments are customer names.
  */
 public final class ManyCounters {
 

@@ -22,9 +22,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Flips a bit in the in-memory state of one of three members. The comparison with the other replicas identifies the
- * diverged member, which then stops. No command touches the corrupted balance, so no result reveals the error. {@code
- * bin/drill} runs this program.
+ * Flips a bit in the in-memory state of one of three members. The members compare digests of their states. This
+ * comparison identifies the diverged member, which then stops. The flipped bit is in an account balance that no command
+ * touches, so no command's result reveals the error. {@code bin/drill} runs this program.
  */
 public final class FlippedBit {
 
@@ -108,8 +108,9 @@ public final class FlippedBit {
                         })
                         .start());
             }
-            // The member's digest must first match the others' once. Until then, a mismatch could be a mere encoding
-            // difference.
+            // Before the bit is flipped, the member's digest must have matched the other members' digests at least
+            // once. Without an earlier match, a mismatch could mean merely that the members encode their states
+            // differently.
             runFor(nodes.get(0), Duration.ofSeconds(21), stopped);
             Instant flipped = Instant.now();
             nodes.get(BROKEN - 1)

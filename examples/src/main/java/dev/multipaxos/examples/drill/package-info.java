@@ -1,5 +1,6 @@
 /**
- * The memory corruption scenario of {@code bin/drill}, which cannot be shown with the key-value store's command line.
+ * The memory corruption scenario of {@code bin/drill}. This scenario has its own program because it cannot be shown
+ * with the key-value store's command line.
  */
 @NullMarked
 package dev.multipaxos.examples.drill;

@@ -63,7 +63,7 @@ final class Connection {
         return outcome(client.read(local ? Consistency.LOCAL : Consistency.LINEARIZABLE, query));
     }
 
-    /** Waits for a response. Turns a refusal or a failed request into a {@link CommandFailed}. */
+    /** Waits for a response. Throws {@link CommandFailed} if the store refuses the request or if the request fails. */
     private KvAnswer outcome(CompletableFuture<KvAnswer> future) {
         KvAnswer answer = await(future);
         if (answer instanceof KvAnswer.Refused refused) {
@@ -72,7 +72,10 @@ final class Connection {
         return answer;
     }
 
-    /** Waits for a response. Turns a failed request into a {@link CommandFailed} with one line of advice. */
+    /**
+     * Waits for a response. If the request fails, throws a {@link CommandFailed} whose message gives one line of
+     * advice.
+     */
     <T> T await(CompletableFuture<T> future) {
         try {
             return future.join();

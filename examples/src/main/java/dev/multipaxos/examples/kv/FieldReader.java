@@ -67,8 +67,8 @@ final class FieldReader {
     }
 
     /**
-     * Reads an item count. Each item takes at least one byte, so a count above the remaining bytes is rejected before
-     * it can cause a large allocation.
+     * Reads an item count. Each item takes at least one byte, so a count that exceeds the number of remaining bytes is
+     * invalid. Such a count is rejected before it can cause a large allocation.
      */
     int items() {
         int count = count();

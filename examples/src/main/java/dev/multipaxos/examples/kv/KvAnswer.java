@@ -62,12 +62,14 @@ public sealed interface KvAnswer {
      * @param node the server's node id
      * @param leads whether the server is the leader
      * @param leader the id of the leader that the server knows, or 0 if none
-     * @param executedSlot the last slot that the server executed, possibly a few ticks out of date
+     * @param executedSlot the last slot that the server executed; the value may be out of date by a few ticks of the
+     *     node's timer
      */
     record Member(int node, boolean leads, int leader, long executedSlot) {}
 
     /**
-     * A server's status and a summary of its content. Servers at the same revision have the same content and hash.
+     * A server's status and a summary of its content. Servers that have reached the same revision have the same content
+     * and the same content hash.
      *
      * @param member the server
      * @param revision the revision of the last change

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes commands and responses as a format version, a type tag and the fields. Commands are stored in the journal, so
- * every format version that was ever written must remain readable.
+ * Encodes commands and responses. Each encoding consists of a format version, a type tag and the fields. Commands are
+ * stored in the journal, so every format version that was ever written must remain readable.
  */
 public final class KvCodec {
     private static final int VERSION = 1;

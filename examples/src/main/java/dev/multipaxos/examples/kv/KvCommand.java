@@ -57,8 +57,8 @@ public sealed interface KvCommand {
         record Value(String value) implements Expected {}
 
         /**
-         * The key's last change must have this revision. This also detects a value that was changed and then changed
-         * back.
+         * The key's last change must have this revision. Unlike a comparison of values, this condition also detects a
+         * value that was changed and then changed back.
          *
          * @param revision the expected revision
          */
@@ -93,8 +93,8 @@ public sealed interface KvCommand {
     record Status() implements Query {}
 
     /**
-     * Represents bytes that cannot be decoded as a command. It goes through the log like any other command, and the
-     * state machine rejects it with the reason.
+     * Represents bytes that cannot be decoded as a command. Such bytes go through the log like any other command. The
+     * state machine rejects them and returns the reason why decoding failed.
      *
      * @param reason why decoding failed
      */

@@ -149,7 +149,8 @@ final class KvServer implements Callable<Integer> {
     }
 
     /**
-     * Serves the live page, if requested, until the process exits. A failure is reported but does not stop the server.
+     * If {@code --page} is set, serves the live status page until the process exits. A failure to open the page is
+     * reported but does not stop the server.
      */
     private void openPage(PaxosNode<KvCommand, KvAnswer> node) {
         if (page.isEmpty()) {
@@ -221,7 +222,8 @@ final class KvServer implements Callable<Integer> {
                 .retention(Retention.defaults()
                         .withSnapshotEveryBytes(snapshotEveryMib << 20)
                         .withKeepBytes(keepMib << 20)
-                        .withUnverifiedSnapshotLogBytes(0)) // Tests verify that the snapshots can be restored.
+                        // No extra log is needed, because tests verify that the snapshots can be restored.
+                        .withUnverifiedSnapshotLogBytes(0))
                 .timing(lease ? timing.withLease(timing.electionTimeout()) : timing)
                 .listener(new NodeListener() {
                     @Override

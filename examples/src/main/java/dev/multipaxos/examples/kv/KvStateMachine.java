@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The store: a sorted map from each key to its value and the revision of its last change.
  *
- * <p>The content hash is the sum of the hashes of all entries, so a change updates it by hashing only the affected
- * entry. It depends only on the keys, values and revisions, not on the order of updates.
+ * <p>The content hash is the sum of the hashes of all entries, so after a change only the affected entry must be
+ * hashed. The content hash depends only on the keys, values and revisions, not on the order of updates.
  */
 public final class KvStateMachine implements StateMachine<KvCommand, KvAnswer> {
 
@@ -35,7 +35,9 @@ public final class KvStateMachine implements StateMachine<KvCommand, KvAnswer> {
     /** The maximum number of items on a page. */
     public static final int PAGE_ITEMS_MAX = 10_000;
 
-    /** A page ends when it reaches this many chars, so that it fits into a frame of 4 MiB. */
+    /**
+     * A page of scan results ends when it reaches this many chars, so that the page fits into a network frame of 4 MiB.
+     */
     static final int PAGE_CHARS_MAX = 512 << 10;
 
     private static final int SNAPSHOT_MAGIC = 0x4B56_534E; // KVSN
@@ -191,11 +193,15 @@ public final class KvStateMachine implements StateMachine<KvCommand, KvAnswer> {
         return new KvAnswer.Page(items, false);
     }
 
-    /** Computes FNV-1a over the chars, with a final mixing step so that sums of similar entries do not collide. */
+    /**
+     * Computes FNV-1a over the chars, and then mixes the bits, so that the summed hashes of similar entries do not
+     * collide.
+     */
     private static long hash(String key, Entry entry) {
         long hash = 0xCBF2_9CE4_8422_2325L;
         hash = hash(hash, key);
-        hash = (hash ^ 0xFFFF_FFFFL) * 0x100_0000_01B3L; // This non-char separates "ab","c" from "a","bc".
+        // No char equals this separator, so key "ab" with value "c" hashes differently from key "a" with value "bc".
+        hash = (hash ^ 0xFFFF_FFFFL) * 0x100_0000_01B3L;
         hash = hash(hash, entry.value());
         hash = (hash ^ entry.revision()) * 0x100_0000_01B3L;
         hash = (hash ^ (hash >>> 32)) * 0xD6E8_FEB8_6659_FD93L;

@@ -58,7 +58,8 @@ final class MembersCommands implements Callable<Integer> {
     /** The options and logic that all membership changes share. */
     static final class Change {
         private static final long POLL_MILLIS = 100;
-        private static final long POLLS_PER_LINE = 10; // Applies while only the slot count changes.
+        // Limits the output when the progress changes but its stage and node stay the same.
+        private static final long POLLS_PER_LINE = 10;
 
         @Mixin
         private Connection connection;

@@ -141,7 +141,7 @@ final class ReadCommands {
                 throw new CommandFailed(
                         Kv.USAGE, "--interval " + intervalMillis + " must be at least " + PAUSE_MILLIS_MIN);
             }
-            long seen = -1; // Neither a revision nor 0 (absent), so the first response is always printed.
+            long seen = -1; // No key has revision -1 (an absent key has 0), so the first response is always printed.
             long changes = 0;
             long pauseMillis = PAUSE_MILLIS_MIN;
             boolean reachable = true;

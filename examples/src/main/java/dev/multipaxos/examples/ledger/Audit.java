@@ -25,7 +25,9 @@ final class Audit {
     /** Prints the checks that pass, and returns the violations. */
     List<String> run(Books books, Tally tally) throws InterruptedException {
         List<String> wrong = new ArrayList<>();
-        awaitIdle(); // Check this first, because a transaction would clean up any keys that a dead client still holds.
+        // Check this first. The transaction below would release any keys that a dead client still holds, and would
+        // thereby hide them from this check.
+        awaitIdle();
         Books.Closing closing =
                 conditionPoller.get("a transaction to read the total", () -> Optional.of(books.closing()));
         if (closing.total().addsUp()) {

@@ -11,7 +11,10 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The ledger's data in the ranges: the accounts, and a transfer counter for each teller. Thread-safe. */
+/**
+ * The ledger's data, stored in the transactional map ({@link Ranges}). The data consists of the accounts and a transfer
+ * counter for each teller. Thread-safe.
+ */
 final class Books {
     static final int ACCOUNTS = 1_000;
     static final long BALANCE = 1_000;
@@ -61,7 +64,8 @@ final class Books {
             }
             return true;
         });
-        ranges.split(counters, ""); // Make even the first transfer span two ranges.
+        // Put the counters in their own range, so that even the first transfer spans two ranges.
+        ranges.split(counters, "");
     }
 
     /**
@@ -83,7 +87,7 @@ final class Books {
         return accounts.get(key(account)).orElseThrow();
     }
 
-    /** {@return the total, read from a view, which does not block transfers} */
+    /** {@return the total, read from a view (a consistent snapshot), so that the read does not block transfers} */
     Total total() {
         return ranges.view(this::total);
     }
@@ -108,7 +112,7 @@ final class Books {
                 .orElseThrow();
     }
 
-    /** {@return the number of automatic splits among the accounts} */
+    /** {@return how many times a range of accounts has been split automatically} */
     static long splits(List<RangeStatus> all) {
         return all.stream()
                 .filter(range -> !range.pinned() && range.start().startsWith("accounts/"))

@@ -14,7 +14,10 @@ final class ConditionPoller {
 
     private final Runnable check;
 
-    /** The check runs before every poll. It throws to abort the wait. */
+    /**
+     * Creates a poller that runs {@code check} before every poll. The check can abort the wait by throwing an
+     * exception.
+     */
     ConditionPoller(Runnable check) {
         this.check = check;
     }

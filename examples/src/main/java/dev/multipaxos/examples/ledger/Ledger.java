@@ -20,7 +20,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * Runs transfers on five hosts while ranges split and processes are killed, and checks that the accounts stay correct.
+ * Runs money transfers on five hosts and checks that the accounts stay correct. During the run, key ranges split and
+ * processes are killed.
  */
 @Command(
         name = "ledger",
@@ -123,8 +124,8 @@ public final class Ledger implements Callable<Integer> {
     }
 
     /**
-     * Removes the shutdown hook. After Ctrl-C this blocks until the JVM exits, so that the processes that the hook
-     * killed are not reported as a failure.
+     * Removes the shutdown hook. After Ctrl-C, the hook is already running and kills the child processes. This method
+     * then blocks until the JVM exits, so that the exit of those processes is not reported as a failure.
      */
     private static void removeCleaner(Thread cleaner) throws InterruptedException {
         try {

@@ -14,14 +14,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * One client process of the ledger. Each teller is a thread that prints the start and the outcome of every transfer,
- * for the {@link Tally}. When standard input is closed, the tellers finish their current transfers and exit.
+ * One client process of the ledger. The process runs tellers, which are threads that make transfers. Each teller prints
+ * the start and the outcome of every transfer, and {@link Tally} counts these lines. When standard input is closed, the
+ * tellers finish their current transfers and exit.
  */
 public final class LedgerClient {
     private static final int TELLERS = 2;
     private static final int AMOUNT_MAX = 100;
 
-    // The pauses limit the load, and therefore the number of ranges, regardless of the machine's speed.
+    // The pauses limit the load, regardless of the machine's speed. Ranges split under load, so the pauses also limit
+    // the number of ranges.
     private static final long TRANSFER_PAUSE_MILLIS = 150;
     private static final long READ_PAUSE_MILLIS = 80;
 
@@ -92,7 +94,8 @@ public final class LedgerClient {
     }
 
     /**
-     * Reads balances. Reads need no disk, so they keep the hot range busy enough to split even if transfers are slow.
+     * Reads balances. Reads need no disk access. Even if transfers are slow, the reads therefore keep the range of the
+     * most used account ({@link Books#HOT}) busy enough to split.
      */
     private void readBalances() {
         try {
@@ -104,7 +107,8 @@ public final class LedgerClient {
     }
 
     private static void printStep(Step step, String teller) {
-        System.out.print(step + " " + teller + "\n"); // One write, so that a kill cannot leave a partial line.
+        // Print the line in one write, so that killing the process cannot leave a partial line.
+        System.out.print(step + " " + teller + "\n");
         System.out.flush();
     }
 }

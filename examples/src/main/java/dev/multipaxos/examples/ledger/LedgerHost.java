@@ -17,7 +17,7 @@ public final class LedgerHost {
     /** The text that the host prints after each start. */
     static final String SERVES = "the host serves";
 
-    // The threshold is far below a range's capacity, so that a split happens within seconds.
+    // This split threshold is far below the load that a range can serve, so that a split happens within seconds.
     private static final int SPLIT_CALLS_PER_SECOND = 25;
     private static final Duration SPLIT_AFTER = Duration.ofSeconds(1);
 

@@ -17,8 +17,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sums the accounts in views, polls the status of the ranges, and prints a line every second. Each of these tasks has
- * its own thread, so that the output continues while a range has no leader. Thread-safe.
+ * Runs three periodic tasks. The first sums the accounts in a view (a consistent snapshot of all ranges), the second
+ * polls the status of the ranges, and the third prints a line every second. Each task has its own thread, so that the
+ * output continues while a range has no leader. Thread-safe.
  */
 final class LedgerMonitor implements AutoCloseable {
     private static final long PAUSE_MILLIS = 400;

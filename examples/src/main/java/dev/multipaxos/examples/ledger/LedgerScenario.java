@@ -8,7 +8,8 @@ import java.util.Deque;
 import java.util.Optional;
 
 /**
- * The scenario of starts and kills. Each step waits for the expected effect of the previous one. Used by one thread.
+ * The scenario that starts and kills the ledger's processes. Each step waits for the expected effect of the previous
+ * step. Used by one thread.
  */
 final class LedgerScenario {
     private static final int CLIENTS = 3;
@@ -30,8 +31,8 @@ final class LedgerScenario {
     }
 
     /**
-     * Runs the clients for at least the given time, and until a range has split and a host and a client have been
-     * killed.
+     * Runs the clients for at least the given time. The run also continues until a range has split and both a host and
+     * a client have been killed.
      */
     void runFor(int seconds) throws InterruptedException {
         while (clients.size() < CLIENTS) {
@@ -74,7 +75,10 @@ final class LedgerScenario {
         awaitProgress();
     }
 
-    /** Waits for more transfers and for two more views, because the first view may have started before this call. */
+    /**
+     * Waits for more transfers, and for the monitor to check the total in two more views (snapshot reads). One view is
+     * not enough, because it may have started before this call.
+     */
     private void awaitProgress() throws InterruptedException {
         long transfers = processes.tally().count(Step.ACKNOWLEDGED) + PROGRESS;
         long views = ledgerMonitor.views() + 2;

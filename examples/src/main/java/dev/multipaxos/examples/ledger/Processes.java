@@ -11,8 +11,8 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 
 /**
- * Manages the ledger's host and client processes and reads their output. Thread-safe. Starts no process after it is
- * closed.
+ * Manages the ledger's host and client processes and reads their output. Thread-safe. After {@link #close}, no further
+ * process is started.
  */
 final class Processes implements AutoCloseable {
     static final int HOSTS = 5;
@@ -51,7 +51,7 @@ final class Processes implements AutoCloseable {
         return addresses;
     }
 
-    /** Starts a host on its existing files, if any, and returns its name. */
+    /** Starts a host and returns the host's name. If the host has files from an earlier start, it uses them. */
     synchronized String startHost(int id) {
         String name = host(id);
         List<String> program = new ArrayList<>(List.of(LedgerHost.class.getName(), String.valueOf(id), name));
@@ -93,7 +93,8 @@ final class Processes implements AutoCloseable {
     /** Stops a client after its current transfers have finished. */
     void stop(String name) {
         ServerProcess process = get(name).process;
-        process.close(); // This may be slow, so do not hold the lock that Ctrl-C needs.
+        // This may be slow, so it runs without this object's lock, which the cleanup after Ctrl-C needs.
+        process.close();
         int code = process.exitCode();
         kill(name);
         if (code != 0) {

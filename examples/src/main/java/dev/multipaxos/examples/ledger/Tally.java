@@ -10,7 +10,10 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Counts the transfers that the tellers report, and compares them with the tellers' stored counters. Thread-safe. */
+/**
+ * Counts the transfers that the tellers report, and compares these counts with the transfer counters that the ledger
+ * stores for the tellers. Thread-safe.
+ */
 final class Tally {
 
     /** A teller's report. BEGUN is followed by one of the outcomes, unless the client is killed. */
@@ -25,7 +28,7 @@ final class Tally {
 
     private final Map<String, Map<Step, Long>> tellers = new TreeMap<>();
 
-    /** Parses a line of a client's output. Other lines, such as log messages, are ignored. */
+    /** Parses a line of a client's output. Lines that are not a teller's report, such as log messages, are ignored. */
     synchronized void add(String line) {
         Matcher said = LINE.matcher(line);
         if (said.matches()) {

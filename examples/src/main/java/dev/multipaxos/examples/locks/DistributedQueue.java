@@ -7,9 +7,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A queue shared between processes. A consumer that takes an item holds it until it calls {@link #done}. If the
- * consumer's client is closed or dies first, the item returns to the head of the queue. Delivery is therefore at least
- * once: an item may be processed twice but is never lost.
+ * A queue shared between processes. After a consumer takes an item, the consumer holds that item until it calls {@link
+ * #done}. If the consumer's client is closed or dies before that call, the item returns to the head of the queue.
+ * Delivery is therefore at least once: an item may be processed twice but is never lost.
  *
  * <p>Thread-safe.
  */
@@ -48,14 +48,15 @@ public final class DistributedQueue {
     }
 
     /**
-     * Takes the first item that no consumer holds, waiting for one if necessary.
+     * Takes the first item that no consumer holds, and waits if no such item exists yet.
      *
      * @param patience the maximum time to wait
      * @return the item, or empty if none became available in time
      * @throws InterruptedException if the thread is interrupted, in which case no item is held
      * @throws java.util.concurrent.CompletionException if the client rejects the request or is closed
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // A late item is returned asynchronously.
+    // An item that arrives too late is put back into the queue asynchronously.
+    @SuppressWarnings("FutureReturnValueIgnored")
     public Optional<Item> take(Duration patience) throws InterruptedException {
         WaitDeadline left = new WaitDeadline(patience);
         do {
@@ -65,7 +66,7 @@ public final class DistributedQueue {
                 taken = left.await(asked, Reply.NONE).checked();
             } finally {
                 if (taken.number() == 0) {
-                    asked.thenAccept(this::giveBack); // Return the item if it arrives after the wait ended.
+                    asked.thenAccept(this::giveBack); // Put the item back if it arrives after the wait has ended.
                 }
             }
             if (taken.number() != 0) {
@@ -89,7 +90,8 @@ public final class DistributedQueue {
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // If this fails, the session's end returns the item.
+    // If this request fails, the item returns to the queue when the session ends.
+    @SuppressWarnings("FutureReturnValueIgnored")
     private void giveBack(Reply late) {
         if (late.number() > 0) {
             client.propose(Request.of(Request.Kind.RETURN, name, late.number()), Place.NO_TIMEOUT);
@@ -100,8 +102,8 @@ public final class DistributedQueue {
      * Acknowledges that an item has been processed.
      *
      * @param item an item that {@link #take} returned
-     * @return a future that completes with true if the item was still held, or with false if the session had ended and
-     *     the item is redelivered
+     * @return a future that completes with true if the item was still held, or with false if the client's session had
+     *     already ended, in which case the item is delivered again
      */
     public CompletableFuture<Boolean> done(Item item) {
         return client.propose(Request.of(Request.Kind.REMOVE, name, item.number()), Place.NO_TIMEOUT)

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
  * A distributed lock with one holder at a time. Waiters acquire it in arrival order. The lock becomes free when the
  * holder releases it, or when the holder's client is closed or has been silent for a minute.
  *
- * <p>A suspended holder may not know yet that it has lost the lock. The protected resource must therefore remember the
- * highest fencing {@link #token} that it has seen, and reject lower ones.
+ * <p>A holder whose process was suspended may not know yet that it has lost the lock. The protected resource must
+ * therefore remember the highest fencing {@link #token} that it has seen, and reject requests that carry a lower token.
  *
- * <p>Neither reentrant nor thread-safe: each thread needs its own instance.
+ * <p>This class is neither reentrant nor thread-safe, so each thread needs its own instance.
  */
 public final class InterProcessMutex {
     private final PaxosClient<Request, Reply> client;
@@ -22,7 +22,7 @@ public final class InterProcessMutex {
     /**
      * Creates a handle for a lock.
      *
-     * @param client a client of a cluster that runs {@link LockService}; it may be shared
+     * @param client a client of a cluster that runs {@link LockService}; the client may be shared
      * @param name the lock's name
      */
     public InterProcessMutex(PaxosClient<Request, Reply> client, String name) {
@@ -68,7 +68,8 @@ public final class InterProcessMutex {
     /**
      * Returns the fencing token.
      *
-     * @return a number that is higher than every earlier holder's, or 0 if this process knows that it has lost the lock
+     * @return a number that is higher than the token of every earlier holder, or 0 if this process knows that it has
+     *     lost the lock
      * @throws IllegalStateException if the lock was not acquired
      */
     public long token() {
@@ -78,8 +79,8 @@ public final class InterProcessMutex {
     /**
      * Releases the lock without blocking.
      *
-     * @return a future that completes with true if the lock was still held, or with false if the session had ended and
-     *     another client may have held the lock since
+     * @return a future that completes with true if the lock was still held, or with false if the client's session had
+     *     already ended, in which case another client may have held the lock in the meantime
      * @throws IllegalStateException if the lock was not acquired
      */
     public CompletableFuture<Boolean> release() {

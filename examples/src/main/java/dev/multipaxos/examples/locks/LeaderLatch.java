@@ -8,8 +8,8 @@ import java.time.Duration;
  * latch or dies, the next process in line becomes the leader. A process that loses leadership but is still alive, for
  * example after being suspended, rejoins the line.
  *
- * <p>Thread-safe. As with {@link InterProcessMutex}, a former leader may not know yet that it has been replaced, so
- * pass the fencing {@link #token} to every resource that the leader changes.
+ * <p>Thread-safe. As with {@link InterProcessMutex}, a former leader may not know yet that it has been replaced.
+ * Therefore, pass the fencing {@link #token} to every resource that the leader changes.
  */
 public final class LeaderLatch implements AutoCloseable {
     private final PaxosClient<Request, Reply> client;
@@ -69,8 +69,8 @@ public final class LeaderLatch implements AutoCloseable {
     /**
      * Returns the fencing token.
      *
-     * @return a number that is higher than every earlier leader's, or 0 unless this process is the leader as far as it
-     *     knows
+     * @return a number that is higher than the token of every earlier leader, or 0 if this process does not consider
+     *     itself the leader
      */
     public long token() {
         return place.number();

@@ -14,18 +14,22 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine with waiting lines of clients and queues of items. The first client in a line holds the lock or is
- * the leader. A place in a line, or a taken item, belongs to a client's session. When the session ends, its places are
- * removed and its items become available again.
+ * A state machine that keeps two kinds of lists: lines in which clients wait, and queues of items. The first client in
+ * a line holds the lock or is the leader. Each place in a line belongs to a client's session, and so does each item
+ * that a client has taken from a queue. When a session ends, its places are removed and its items become available
+ * again.
  *
- * <p>All numbers come from one counter. A lock holder's number is therefore higher than that of every earlier holder,
- * and serves as a fencing token.
+ * <p>Each place and each item has a number, and all these numbers come from one counter. A lock holder's number is
+ * therefore higher than that of every earlier holder, and serves as a fencing token.
  */
 public final class LockService implements StateMachine<Request, Reply> {
 
     private static final long NO_SESSION = 0;
 
-    /** Either a place in a line, whose item is null, or an item in a queue, which a session may hold. */
+    /**
+     * A place in a line or an item in a queue. For a place, {@code item} is null. For an item, {@code session} is the
+     * session that holds the item, if any.
+     */
     private record Entry(@Nullable String item, long session) {}
 
     private final SortedMap<String, SortedMap<Long, Entry>> entries =
@@ -55,7 +59,10 @@ public final class LockService implements StateMachine<Request, Reply> {
         };
     }
 
-    /** Uses the name as the topic, so that a change to one lock does not affect the watches on other locks. */
+    /**
+     * Uses the name of the line or queue as the topic of a request. A change to one lock therefore does not affect the
+     * clients that watch other locks.
+     */
     @Override
     public String topic(Request request) {
         return request.name();
@@ -99,7 +106,8 @@ public final class LockService implements StateMachine<Request, Reply> {
     }
 
     /**
-     * Removes the session's entry, or reassigns it to {@code next}. Returns 0 if the session does not own the entry.
+     * Removes an entry that the session owns or, if {@code next} is not null, reassigns the entry to the session {@code
+     * next}. Returns 0 if the session does not own the entry.
      */
     private Reply replace(Request request, long session, @Nullable Long next) {
         SortedMap<Long, Entry> all = all(request);

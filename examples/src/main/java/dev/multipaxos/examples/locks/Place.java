@@ -7,10 +7,11 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A place in a waiting line, which lasts as long as the client's session. Its requests effectively never time out,
- * because a place that the client does not know about would block all later waiters.
+ * A place in a waiting line. The place lasts as long as the client's session. The requests to join and leave the line
+ * effectively never time out. After a timeout, the client could have a place without knowing it, and that place would
+ * block all later waiters.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // After a failure, the session's end removes the place.
+@SuppressWarnings("FutureReturnValueIgnored") // If a request fails, the place is removed when the session ends.
 final class Place implements AutoCloseable {
 
     /** An effectively infinite timeout. Closing the client ends its pending requests and its session. */
@@ -49,7 +50,8 @@ final class Place implements AutoCloseable {
     }
 
     private void fail(Throwable failure) {
-        if (failure instanceof PaxosException.SessionExpired) { // Any place was removed with the session.
+        // If the place existed, it was removed when the session ended.
+        if (failure instanceof PaxosException.SessionExpired) {
             turn.complete(false);
             gone.complete(null);
         } else {
@@ -58,7 +60,10 @@ final class Place implements AutoCloseable {
         }
     }
 
-    /** {@return a future that completes with true when this place is first, or with false if it is lost before that} */
+    /**
+     * {@return a future that completes with true when this place becomes the first in line, or with false if the place
+     * is lost before then}
+     */
     CompletableFuture<Boolean> turn() {
         return turn;
     }
@@ -73,12 +78,12 @@ final class Place implements AutoCloseable {
         return !turn.isCompletedExceptionally() && turn.getNow(false) && !gone.isDone();
     }
 
-    /** {@return this place's number while it {@link #isFirst}, or 0 otherwise} */
+    /** {@return this place's number if {@link #isFirst} is true, or 0 otherwise} */
     long number() {
         return isFirst() ? number.join() : 0;
     }
 
-    /** Leaves the line. The returned future completes with whether the place still existed. */
+    /** Leaves the line. The returned future completes with true if the place still existed. */
     CompletableFuture<Boolean> leave() {
         watch.close();
         return number.thenCompose(own -> client.propose(Request.of(Request.Kind.REMOVE, name, own), NO_TIMEOUT))

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Streams a 200 MB snapshot through processes with 64 MB of heap: it is written, sent, installed and restored. */
+/** Checks that processes with 64 MB of heap can write, send, install and restore a snapshot of 200 MB. */
 class BigSnapshotIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int HEAP_MIB = 64;

@@ -23,8 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Imitates Kubernetes with plain processes. The members start together before their names resolve, are stopped with
- * SIGTERM, and restart on their volumes at other addresses. A hosts file replaces DNS.
+ * Imitates Kubernetes with plain processes. A hosts file takes the place of DNS. The members start together, before
+ * their host names can be resolved. Later, a member is stopped with SIGTERM and restarts at another address, with its
+ * existing volume.
  */
 class CounterMemberIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);

@@ -48,7 +48,7 @@ class HelloCounterIT {
             return nodes.stream().map(HelloCounterIT::added).toList();
         } finally {
             nodes.forEach(node -> System.err.print(node.output()));
-            nodes.forEach(ServerProcess::kill); // they ignore the end of their input
+            nodes.forEach(ServerProcess::kill); // the processes do not exit when their standard input is closed
         }
     }
 

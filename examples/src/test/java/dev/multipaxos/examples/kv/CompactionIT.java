@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Checks that old log entries are deleted from the disks while a member is down, and from memory after it returns. */
+/**
+ * Checks that old log entries are deleted from the disks even while a member is down. Also checks that the entries are
+ * removed from memory after that member returns.
+ */
 class CompactionIT {
     private static final int MIB = 1 << 20;
     private static final int SEGMENT_MIB = 4;
@@ -29,14 +32,19 @@ class CompactionIT {
     private static final int OUTSTANDING = 4;
 
     /**
-     * The limit on the size of a data directory. It allows for the log growth until a snapshot is taken, the same
-     * growth while the snapshot is written, the retained tail, two snapshots of the live state, and four segments: one
-     * kept for its last record, the active one, the next one, and one that is being deleted.
+     * The limit on the size of a data directory. The limit allows for the log that is written between two snapshots,
+     * and for as much log again while a snapshot is being written. It also allows for the log that is retained before
+     * the snapshot, for two snapshots of the state, and for four journal segments. These are the active segment, the
+     * next segment, a segment that is being deleted, and a segment that is kept because its last record is still
+     * needed.
      */
     private static final long DIRECTORY_BYTES_MAX =
             (2L * SNAPSHOT_EVERY_MIB + KEEP_MIB + 4L * SEGMENT_MIB) * MIB + 2L * (Rewrites.KEYS + 1) * VALUE_BYTES;
 
-    /** The limit on heap growth. It allows for buffers and for two copies of the live state while it is replaced. */
+    /**
+     * The limit on heap growth. It allows for buffers and for two copies of the state, which both exist while the state
+     * is being replaced.
+     */
     private static final long HEAP_GROWTH_BYTES_MAX = 8L * MIB;
 
     @RegisterExtension

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Kills real server processes, or fails their disk I/O, at a chosen system call. */
+/**
+ * Injects a fault into a real server process at a chosen system call. The fault either kills the process or makes its
+ * disk I/O fail.
+ */
 class DiskFaultsIT {
     private static final int KILLS = Integer.getInteger("disk.kills", 4);
     private static final int SYNC_MAX = 60; // the first few fsyncs occur at startup, the others under load

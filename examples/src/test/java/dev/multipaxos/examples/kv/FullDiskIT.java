@@ -10,10 +10,11 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Fills and frees the real file systems of running servers. */
+/** Fills the real file systems of running servers, and then frees the space again. */
 class FullDiskIT {
     private static final int FILE_SYSTEM_MIB = 128;
-    private static final long LEFT_BYTES = 6 << 20; // below four 4 MiB segments, so the server rejects writes
+    // less free space than four 4 MiB segments need, so the server rejects writes
+    private static final long LEFT_BYTES = 6 << 20;
     private static final int OUTSTANDING = 2;
     private static final int MORE = 500;
     private static final String FULL = "the disk is nearly full";

@@ -36,11 +36,12 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Runs three servers in separate processes for one test, which can start, kill, freeze and partition them. If the test
- * fails, the servers' output is printed and their data is kept.
+ * Runs three servers in separate processes for one test. The test can start, kill, freeze and partition the servers. If
+ * the test fails, the servers' output is printed and their data is kept.
  *
- * <p>With a network that can be partitioned, each server has its own hosts file, which maps the name of each other
- * server to a proxy. All servers bootstrap with the same addresses, but each of the six links can be cut separately.
+ * <p>In a cluster from {@link #withNetworkToCut}, each server has its own hosts file, which maps the name of each other
+ * server to a proxy. All servers bootstrap with the same addresses, but each of the six links (one from each server to
+ * each other server) can be cut separately.
  */
 final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -153,8 +154,8 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     }
 
     /**
-     * Starts all stopped servers and waits until each one knows a leader. A server without a leader may still be
-     * waiting for an initial member, which the test might kill next.
+     * Starts all stopped servers and waits until each one knows a leader. The wait is needed because a server that
+     * knows no leader may still be waiting to hear from an initial member, and the test might kill that member next.
      */
     int start() {
         processes.values().forEach(ServerProcess::start);
@@ -306,7 +307,10 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
         await("the end of the load").atMost(TIMEOUT).until(load::isDone);
     }
 
-    /** Checks that all three servers have the same content, with every acknowledged write and no duplicate. */
+    /**
+     * Checks that all three servers have the same content, that this content includes every acknowledged write, and
+     * that no write was applied twice.
+     */
     void verify(Workload workload, Ledger ledger) {
         List<KvAnswer.ServerStatus> statuses = await("the same revision on all three")
                 .atMost(TIMEOUT)

@@ -12,7 +12,10 @@ class LeaderKillIT {
     private static final int KILLS = 20;
     private static final int OUTSTANDING = 2;
 
-    /** Exceeds the number of writes in flight, so some of these writes are proposed after the preceding event. */
+    /**
+     * The number of writes to wait for after a kill or a restart. It exceeds the number of writes in flight, so some of
+     * these writes are proposed after that kill or restart.
+     */
     private static final int MORE = 100;
 
     @RegisterExtension

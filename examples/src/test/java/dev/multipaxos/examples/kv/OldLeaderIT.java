@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Checks that a leader that was replaced without noticing does not serve stale reads. */
+/** Checks that a former leader serves no stale reads, even if it has not noticed that another member now leads. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs all of 127.0.0.0/8 on this machine, and signals")
 class OldLeaderIT {
     private static final Duration SHORT = Duration.ofSeconds(1);

@@ -41,7 +41,10 @@ final class Strace {
         }
     }
 
-    /** {@return a command prefix that kills the process with SIGKILL at the n-th fsync of any one thread} */
+    /**
+     * {@return a command prefix that kills the process with SIGKILL as soon as any one of its threads makes its n-th
+     * fsync call}
+     */
     static List<String> killingAtSync(int n) {
         return List.of(
                 "strace",
@@ -59,8 +62,8 @@ final class Strace {
     }
 
     /**
-     * Makes the next matching system call on a file of a running server fail once. Returns after the error was
-     * injected.
+     * Injects one error into a running server. The next matching system call that the server makes on the given file
+     * fails. Returns after the error was injected.
      *
      * @param calls the names of the system calls, separated by commas
      * @param error the error to inject, such as {@code EIO}
@@ -77,7 +80,8 @@ final class Strace {
                     .redirectOutput(output.resolveSibling(output.getFileName() + ".said")
                             .toFile())
                     .start();
-            tracer.onExit().orTimeout(KvCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS); // exits with the server
+            // strace exits when the server exits
+            tracer.onExit().orTimeout(KvCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             await("an injected " + error).atMost(KvCluster.TIMEOUT).until(() -> {
                 assertThat(server.isAlive() && !tracer.isAlive())
                         .as("strace exited early; see %s", output)
@@ -89,7 +93,10 @@ final class Strace {
         }
     }
 
-    /** {@return the active segment of a running server: the most recently modified segment that has records} */
+    /**
+     * {@return the active journal segment of a running server, which is the most recently modified segment that has
+     * records}
+     */
     static Path journal(Path data) throws IOException {
         try (var files = Files.list(data)) {
             return files.filter(file -> file.getFileName().toString().startsWith("journal-"))

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the examples of {@code docs/guide/locks.md}, with three members and several clients in this process. */
 @Timeout(120)
-@SuppressWarnings("FutureReturnValueIgnored") // as on the page
+@SuppressWarnings("FutureReturnValueIgnored") // the examples in the guide also ignore these futures
 class LocksIT {
 
     private static final Duration LONG = Duration.ofSeconds(60);

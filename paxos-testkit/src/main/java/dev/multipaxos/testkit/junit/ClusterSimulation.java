@@ -51,7 +51,7 @@ public final class ClusterSimulation {
     }
 
     /**
-     * Sets the available faults. Each seed selects zero to five of them.
+     * Sets the available faults. Each seed selects a few of them, or none.
      *
      * @param faults the only faults that a seed may select. If none are given, no fault is injected before the end of
      *     the run.

@@ -9,10 +9,11 @@ import java.util.SplittableRandom;
  * The content of one simulated file: the bytes that a reader sees, the synced bytes, and the places where the disk
  * silently holds other data.
  *
- * <p><b>Where corruption is injected.</b> If the last batch of a journal is corrupted before any later header has been
- * written, recovery cannot distinguish the corruption from a torn write at the end of the journal ({@code
- * docs/internals/storage.md}, Limits). The simulation therefore corrupts a journal only at positions before the last
- * synced batch. The header of that batch then follows the corrupted data. Every such corruption must be detected.
+ * <p><b>Where corruption is injected.</b> If the last batch of a journal is corrupted before any later record of the
+ * durable position has been written, recovery cannot distinguish the corruption from a torn write at the end of the
+ * journal ({@code docs/internals/storage.md}, Limits). The simulation therefore corrupts a journal only at positions
+ * before the last synced batch. The header of that batch then follows the corrupted data. Every such corruption must be
+ * detected.
  */
 final class FileContent {
     static final int SECTOR_BYTES = 512;

@@ -13,7 +13,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the contract catches snapshot stores that each have one bug. */
+/**
+ * Checks that the contract (the test suite for snapshot stores) detects broken stores. Each broken store has one bug.
+ */
 class BrokenSnapshotsTest {
 
     /** Delegates all calls. Each broken store overrides the method that it breaks. */

@@ -12,7 +12,10 @@ import java.util.Deque;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the contract catches storages that each have one bug. */
+/**
+ * Checks that the contract (the test suite for storage implementations) detects broken implementations. Each broken
+ * implementation has one bug.
+ */
 class BrokenStoragesTest {
 
     /** Delegates all calls to an in-memory storage. */
@@ -82,7 +85,7 @@ class BrokenStoragesTest {
         }
     }
 
-    /** Runs the contract on an in-memory storage with a bug. */
+    /** Runs the contract on an in-memory storage implementation that has a bug. */
     abstract static class Broken extends DurableStorageContract {
         private final Function<MemoryStorage, DurableStorage> broken;
 

@@ -18,7 +18,10 @@ import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the contract catches transports that each have one bug. */
+/**
+ * Checks that the contract (the test suite for transports) detects broken transports. Each broken transport has one
+ * bug.
+ */
 class BrokenTransportsTest {
 
     /** Releases the threads that the broken transports leak. */
@@ -226,7 +229,7 @@ class BrokenTransportsTest {
                     CountDownLatch end = leaked;
                     while (!super.send(to, head, body)) {
                         if (body.length() < 64 * 1024 || end.getCount() == 0) {
-                            return false; // correct for a node that is not connected
+                            return false; // false is the correct result if the target node is not connected
                         }
                         Thread.onSpinWait();
                     }

@@ -12,7 +12,7 @@ import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.testkit.engine.EngineTestKit;
 import org.junit.platform.testkit.engine.Event;
 
-/** Runs a contract inside a test. */
+/** Runs a contract (the test suite that an implementation of an interface must pass) from inside another test. */
 final class Contract {
 
     private Contract() {}
@@ -20,14 +20,15 @@ final class Contract {
     /**
      * Runs all tests of a contract.
      *
-     * @return the message of each failed test by test name, without the suffix that JUnit adds
+     * @return a map from the name of each failed test to its failure message; the suffix that JUnit adds to a message
+     *     is removed
      */
     static Map<String, String> failuresOf(Class<?> implementation) {
         return run(implementation, selectClass(implementation));
     }
 
     /**
-     * Runs one test of a contract, which must fail.
+     * Runs one test of a contract. That test must fail.
      *
      * @return the failure message
      */

@@ -4,7 +4,10 @@ import dev.multipaxos.storage.FileStorage;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the storage contract on a {@code FileStorage} on a real disk, with small segments to force rotations. */
+/**
+ * Runs the storage contract on a {@code FileStorage} on a real disk. The journal's segment files are small, which
+ * forces the journal to rotate to new files.
+ */
 class FileStorageContractTest extends DurableStorageContract {
 
     @SuppressWarnings("NullAway.Init") // set by JUnit

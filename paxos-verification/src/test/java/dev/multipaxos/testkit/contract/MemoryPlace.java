@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.contract;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.testkit.MemoryStorage;
 
-/** Provides a {@link MemoryStorage}, which also simulates its disk, to the contracts. */
+/** Provides a {@link MemoryStorage} to the contract tests. That object also simulates the underlying disk. */
 final class MemoryPlace implements StoragePlace {
     private MemoryStorage disk = new MemoryStorage();
 

@@ -57,7 +57,7 @@ class NettyTransportContractTest extends TransportContract {
             socket = new Socket(InetAddress.getLoopbackAddress(), port);
             out = new DataOutputStream(socket.getOutputStream());
             write(HELLO, hello);
-            // Data may be sent only after the handshake, so its response is read here first.
+            // Data may be sent only after the handshake, so the client first reads the handshake response here.
             DataInputStream in = new DataInputStream(socket.getInputStream());
             reader = new Thread(() -> read(in, frames), "contract-client");
             int kind = frame(in, frame -> {});

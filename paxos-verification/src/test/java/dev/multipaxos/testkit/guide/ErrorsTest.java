@@ -77,8 +77,9 @@ class ErrorsTest {
     }
 
     /**
-     * Returns the failure of two attempts to order pens. If the event loop gets no CPU time before the deadline, both
-     * attempts time out before they are sent, so the method retries with a longer deadline.
+     * Makes two attempts to order pens, and returns the resulting failure. If the event loop gets no CPU time before
+     * the deadline, both attempts time out before they are sent. In that case, the method retries with a longer
+     * deadline.
      */
     private Throwable failureOfPens(Duration deadline) {
         Throwable failure = catchThrowable(() -> propose(() -> node.propose("pens", deadline), 2));

@@ -11,8 +11,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The example state machine of {@code docs/guide/errors.md}. It assigns each order a number, and returns the same
- * number for a duplicate.
+ * The example state machine of {@code docs/guide/errors.md}. It assigns each order a number. If an order is submitted
+ * again, it gets the number that it was assigned the first time.
  */
 final class Orders implements StateMachine<String, Long> {
 

@@ -104,7 +104,7 @@ class RoomsTest {
             this.memory = memory;
         }
 
-        /** Books for one second, because few longer bookings would expire during a simulation. */
+        /** Books a room for only one second, because a longer booking would rarely expire during a simulation. */
         @Override
         public Book command(SplittableRandom random) {
             return new Book(random.nextInt(3), 1);

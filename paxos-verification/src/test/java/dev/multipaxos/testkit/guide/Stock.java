@@ -16,7 +16,7 @@ import java.util.TreeMap;
 /** The example state machine of {@code docs/guide/upgrading.md}: version 3 of an inventory. */
 class Stock implements StateMachine<Stock.Command, Long> {
 
-    /** The application version. It is incremented whenever the execution of commands changes. */
+    /** The application version. It is incremented whenever the application changes how it executes commands. */
     static final int VERSION = 3;
 
     /** A command of the inventory. */
@@ -28,7 +28,7 @@ class Stock implements StateMachine<Stock.Command, Long> {
     /** Moves stock from one item to another. Added in version 2. */
     record Move(String from, String to, long count) implements Command {}
 
-    /** Returns the cluster version. It has existed since version 1, so every member can decode it. */
+    /** Returns the cluster version. This command has existed since version 1, so every member can decode it. */
     record AskVersion() implements Command {}
 
     private final SortedMap<String, Long> counts = new TreeMap<>();

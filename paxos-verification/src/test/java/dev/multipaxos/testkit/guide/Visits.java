@@ -26,7 +26,8 @@ import java.util.zip.CRC32;
 
 /**
  * The durable state machine of {@code docs/guide/state-machines.md}. It counts page visits and appends the counts to
- * its own file as a sequence of transactions. At startup it reads the file up to the first incomplete transaction.
+ * its own file as a sequence of transactions. At startup, the state machine reads the file up to the first incomplete
+ * transaction.
  */
 class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
 
@@ -118,7 +119,7 @@ class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
         }
     }
 
-    /** Writes the entire state as one transaction to a new file, which atomically replaces the old one. */
+    /** Writes the entire state as one transaction to a new file, which atomically replaces the old file. */
     private void replaceFile() throws IOException {
         if (store != null) {
             store.close();

@@ -76,8 +76,9 @@ class VisitsTest {
     }
 
     /**
-     * Simulates a crash that loses part of the unsynced data: the end of the file is truncated or zeroed. If no random
-     * cut falls within the unsynced data, the file is left unchanged.
+     * Simulates a crash that loses part of the unsynced data: the end of the file is truncated or zeroed. The method
+     * tries a few random positions for the cut. If none of them falls within the unsynced data, the file is left
+     * unchanged.
      *
      * @return whether data was lost
      */

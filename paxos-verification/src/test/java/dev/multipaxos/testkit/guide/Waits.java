@@ -7,15 +7,15 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Waits for conditions in the tests of the guide. */
+/** Helper methods that let the tests of the guide's examples wait for a condition. */
 final class Waits {
     private static final Duration LONG = Duration.ofSeconds(30);
 
     private Waits() {}
 
     /**
-     * Waits until an initial member may vote. Commands can be executed before all members may vote, so a test must call
-     * this before it stops a member.
+     * Waits until the given initial member is allowed to vote. A new cluster can execute commands before all of its
+     * members are allowed to vote, so a test must call this method before it stops a member.
      */
     static void awaitFounded(PaxosNode<?, ?> founder) {
         await(() -> founder.status().membership().awaitedFounders().isEmpty());

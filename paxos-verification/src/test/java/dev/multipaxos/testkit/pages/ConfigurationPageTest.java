@@ -26,10 +26,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks that the configuration page has exactly one row for each setting, with the default from the code. */
+/**
+ * Checks that the configuration page has exactly one row for each setting, and that the row shows the same default as
+ * the code.
+ */
 class ConfigurationPageTest {
 
-    /** The fields of settings that are stored under a different name or in several fields. */
+    /**
+     * Maps a setting to the fields that store it. A setting is listed only if its field has a different name or if it
+     * is stored in several fields.
+     */
     private static final Map<String, List<String>> FIELDS = Map.of(
             "member", List.of("membership"),
             "join", List.of("joinConfig"),
@@ -41,7 +47,7 @@ class ConfigurationPageTest {
             "valueBytes", List.of("valueBytesMax"),
             "frameBytes", List.of("frameBytesMax"));
 
-    /** The page's text for the default of an optional setting that has no value. */
+    /** For each optional setting that has no default value, the text that the page shows as the default. */
     private static final Map<String, String> UNSET = Map.of(
             "bind",
             "the address in `member`",

@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds the default of a setting through its getter, or in the source code if it has no getter. */
+/**
+ * Finds the default of a setting by calling the setting's getter. If the setting has no getter, the default is read
+ * from the source code.
+ */
 final class Defaults {
 
     /** Marks a setting that has no default value. */
@@ -25,7 +28,7 @@ final class Defaults {
 
     private Defaults() {}
 
-    /** {@return the default of a component of a settings record} */
+    /** {@return the default value of one component of a Java record that holds settings} */
     static Object ofRecord(Class<?> type, String component) throws ReflectiveOperationException, IOException {
         if (component.equals("memoryBytes")) { // The getter's result depends on the heap size.
             return value(found(Limits.class, "long MEMORY_BYTES_DEFAULT = (.+?);"));

@@ -35,7 +35,7 @@ class ErrorsPageTest {
 
     private final Page page = Page.read(Page.ROOT.resolve("docs/guide/errors.md"));
 
-    /** {@return the names that have a row of their own below a heading} */
+    /** {@return the names of the exceptions and reasons that have their own table row below the given heading} */
     private List<String> names(String heading) {
         return Tables.below(page, heading).stream()
                 .flatMap(row -> NAME.matcher(row.get(0))

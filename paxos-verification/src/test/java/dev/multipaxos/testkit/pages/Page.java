@@ -120,7 +120,7 @@ record Page(Path file, List<Line> prose, List<Block> blocks) {
                 .map(found -> found.group(1).strip());
     }
 
-    /** {@return the link targets, each with the number of its line} */
+    /** {@return the targets of this page's links, each with the number of the line that contains the link} */
     Stream<Line> links() {
         return prose.stream()
                 .flatMap(line -> LINK.matcher(line.text().replaceAll("`[^`]*`", "`"))

@@ -74,8 +74,8 @@ class PagesTest {
     }
 
     /**
-     * Each Java block in the user documentation must occur in a source file that the build compiles, ignoring layout. A
-     * line {@code // …} in the block matches any omitted code.
+     * Each Java block in the user documentation must occur in a source file that the build compiles. The comparison
+     * ignores layout. A line {@code // …} in the block matches any omitted code.
      */
     @Test
     void every_java_block_in_the_user_documentation_occurs_in_a_source_file() throws IOException {
@@ -117,8 +117,8 @@ class PagesTest {
     }
 
     /**
-     * A block that follows a line with only a bold link must equal the linked file. The {@code profiles} section of a
-     * POM is omitted, because only this build uses it.
+     * If the line before a code block contains only a bold link, the block must equal the linked file. The block omits
+     * the {@code profiles} section of a POM, because only this repository's build uses that section.
      */
     @Test
     void a_block_labelled_with_a_file_equals_that_file() throws IOException {

@@ -10,10 +10,10 @@ final class Tables {
     private Tables() {}
 
     /**
-     * Reads the tables between a heading and the next one.
+     * Reads the tables between the given heading and the next heading.
      *
      * @param page the page
-     * @param heading the text of the heading, without its number signs
+     * @param heading the text of the heading, without the leading {@code #} characters
      * @return the cells of each row, excluding the header row and the separator line
      */
     static List<List<String>> below(Page page, String heading) {

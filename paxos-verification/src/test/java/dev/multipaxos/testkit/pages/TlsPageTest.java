@@ -110,7 +110,7 @@ class TlsPageTest {
         return PaxosClient.builder(Codec.int64(), Codec.int64()).servers(addresses);
     }
 
-    /** Each message that the table quotes must occur in the source of a TLS test. */
+    /** Each message that is quoted in the page's table of handshake failures must occur in the source of a TLS test. */
     @Test
     void every_message_in_the_handshake_table_is_covered_by_a_test() throws IOException {
         StringBuilder tests = new StringBuilder();

@@ -7,13 +7,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A process that calls groups until it is killed. Requests that it has already sent may still arrive. */
+/**
+ * A simulated process that sends requests to groups until the process is killed. Requests that it sent before it was
+ * killed may still arrive afterwards.
+ */
 public final class KillableProcess implements Groups {
 
     private final World world;
     private int callsLeft = Integer.MAX_VALUE;
 
-    /** The last command of this process that would commit a transaction, or null if it sent none since the reset. */
+    /**
+     * The last command that this process sent to commit a transaction. Null if the process has sent no such command
+     * since this field was last reset.
+     */
     @Nullable
     Request committing;
 

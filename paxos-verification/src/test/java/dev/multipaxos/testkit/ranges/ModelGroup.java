@@ -14,8 +14,9 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * A model of a group that never fails, with a leader that executes each command immediately and a follower that lags.
- * The leader is occasionally restored from a snapshot. Both must return the same results.
+ * A model of a group that never fails. The group has a leader, which executes each command immediately, and a follower,
+ * which lags. The leader is occasionally restored from a snapshot. The leader and the follower must return the same
+ * results.
  */
 final class ModelGroup {
 

@@ -10,7 +10,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** One attempt of a transaction, or one read or view, as its client observed it. */
+/**
+ * An operation as its client observed it: one attempt at a transaction, one read, or one view (a snapshot read of all
+ * ranges).
+ */
 final class Operation {
 
     enum Kind {
@@ -21,7 +24,7 @@ final class Operation {
         CACHED_GET
     }
 
-    /** The end time of an operation that has not ended, so that it precedes no other operation. */
+    /** The end time of an operation that has not ended. With this value, the operation precedes no other operation. */
     private static final long NEVER = Long.MAX_VALUE;
 
     final Kind kind;
@@ -62,7 +65,8 @@ final class Operation {
     }
 
     /**
-     * Converts this operation for the checker. A possibly stale read is not ordered with its client's other operations.
+     * Converts this operation for the checker. If the operation is a read that is allowed to be stale, the checker does
+     * not order it relative to the other operations of the same client.
      */
     Transaction<Integer, Integer> toTransaction() {
         int as = kind == Kind.STALE_VIEW || kind == Kind.CACHED_GET ? (int) -begin : client;

@@ -34,12 +34,18 @@ public final class RangeHistoryChecker {
         this.isBounded = isBounded;
     }
 
-    /** Records a violation instead of throwing, because the running code would treat an exception as a failed call. */
+    /**
+     * Records a violation instead of throwing it, because the code under test would treat an exception as a failed
+     * call.
+     */
     void fail(String what, @Nullable Throwable cause) {
         violation = violation == null ? new AssertionError(what, cause) : violation;
     }
 
-    /** Records that a member of a range executed a command. The commands of transactions are all distinct. */
+    /**
+     * Records that a member of a range executed a command. No two commands of transactions are equal, so an equal
+     * command is the same command and must return the same result.
+     */
     public void executed(Request command, Answer answer) {
         if (command.hasCommit() || command.hasPrepare() || command.hasDecide()) {
             Answer first = executed.putIfAbsent(command, answer);
@@ -66,7 +72,7 @@ public final class RangeHistoryChecker {
         }
     }
 
-    /** {@return the number of committed transactions that wrote} */
+    /** {@return the number of committed transactions that wrote at least one key} */
     public long commits() {
         return operations.stream()
                 .filter(one -> one.writes() && one.isCommitted())
@@ -109,7 +115,10 @@ public final class RangeHistoryChecker {
         }
     }
 
-    /** Checks a reported outcome against the coordinator's result, or takes an unknown outcome from that result. */
+    /**
+     * Compares the outcome that the client received with the result at the coordinator (the range that decides whether
+     * the transaction commits). If the client does not know the outcome, the coordinator's result becomes the outcome.
+     */
     private void settle(Operation operation) {
         Answer answer = operation.committing == null ? null : executed.get(operation.committing);
         boolean isCommitted = answer != null && answer.getStatus() == Status.OK;

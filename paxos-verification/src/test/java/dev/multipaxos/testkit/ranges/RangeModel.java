@@ -32,12 +32,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Simulates one history of the production range state machines, clients and maintenance, without consensus. Messages
- * are delayed, reordered or lost, clients and hosts are killed at any message, and clocks are skewed.
+ * Simulates one history without consensus, using the production code of the range state machines, the clients and the
+ * maintenance. Messages are delayed, reordered or lost. Clients and hosts can be killed after sending any message, and
+ * clocks are skewed.
  */
 final class RangeModel implements World {
 
-    /** The choices for the usual maximum message delay. With the last one, versions expire within a history. */
+    /**
+     * The choices for the usual maximum message delay. The last choice is so long that old versions of keys expire
+     * during a history.
+     */
     private static final long[] DELAYS_NANOS = {2_000_000, 10_000_000, 30_000_000, 200_000_000, 3_000_000_000L};
 
     /** The choices for the maximum skew of clocks that have no error bound. */
@@ -47,7 +51,10 @@ final class RangeModel implements World {
             new Policy(Long.MAX_VALUE, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofDays(1));
     private static final int HOSTS = 2;
 
-    /** Each history delays many requests of one of these kinds, so that other requests overtake them. */
+    /**
+     * Each history picks one of these request kinds and delays many requests of that kind, so that other requests
+     * overtake them.
+     */
     private static final List<KindCase> SLOW = List.of(
             KindCase.KIND_NOT_SET,
             KindCase.PREPARE,
@@ -96,7 +103,7 @@ final class RangeModel implements World {
     }
 
     /**
-     * Runs a seed.
+     * Simulates the history that a seed determines.
      *
      * @return the checker that has recorded the history
      */
@@ -143,7 +150,10 @@ final class RangeModel implements World {
         rangeScenario.checkEnd(Duration.ofNanos(40 * tickNanos).plusSeconds(10).plus(deadline.multipliedBy(20)));
     }
 
-    /** Creates up to three ranges by applying the steps of a transfer directly. */
+    /**
+     * Creates up to three ranges. The method directly applies the steps of a transfer, which moves keys from one range
+     * to another.
+     */
     private void found() {
         create(GroupNames.DIRECTORY);
         create(GroupNames.FIRST);
@@ -181,7 +191,10 @@ final class RangeModel implements World {
 
     // ---- hosts
 
-    /** Starts a host. Sometimes it acts as the leader of all ranges, so that two hosts drive the same transfer. */
+    /**
+     * Starts a host. Sometimes the host acts as the leader of all ranges, so that two hosts carry out the same transfer
+     * of keys.
+     */
     private void startHost(int host) {
         KillableProcess process = new KillableProcess(this);
         process.dieAfter(isCalm || random.nextBoolean() ? Integer.MAX_VALUE : random.nextInt(1, 40));
@@ -247,7 +260,10 @@ final class RangeModel implements World {
         return found;
     }
 
-    /** Simulates a request. A lost request fails, but a command with an unknown outcome may be executed much later. */
+    /**
+     * Simulates a request. If the request is lost, the call fails. However, a command that failed with an unknown
+     * outcome may still be executed much later.
+     */
     private <T> CompletableFuture<T> exchange(boolean isCommand, boolean isSlow, Supplier<T> served) {
         CompletableFuture<T> call = new CompletableFuture<>();
         boolean isLost = !isCalm && random.nextDouble() < loss;

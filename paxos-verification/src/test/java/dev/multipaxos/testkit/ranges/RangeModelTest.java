@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Runs histories of the range state machines without consensus. {@code -Dranges.seeds} sets the number of seeds, and
- * {@code -Dranges.first} the first seed.
+ * {@code -Dranges.first} sets the first seed.
  */
 class RangeModelTest {
 

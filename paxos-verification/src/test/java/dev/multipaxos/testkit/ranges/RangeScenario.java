@@ -21,7 +21,10 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/** The clients of one simulated history, an operator that splits and merges ranges, and the final checks. */
+/**
+ * Runs the clients of one simulated history, acts as an operator that splits and merges ranges, and performs the final
+ * checks.
+ */
 public final class RangeScenario {
 
     final World world;
@@ -33,10 +36,13 @@ public final class RangeScenario {
 
     final Duration deadline;
 
-    /** The maximum age of stale views and cached values. */
+    /** The maximum age of cached values and of stale views (snapshot reads of all ranges). */
     final Duration age;
 
-    /** The padding of values. Large values make a transfer need several pieces. */
+    /**
+     * The number of padding bytes in each value. With large values, a transfer of keys to another range must be sent in
+     * several pieces.
+     */
     final int paddingBytes;
 
     private final List<RangeTestClient> customers = new ArrayList<>();
@@ -47,7 +53,7 @@ public final class RangeScenario {
     /**
      * Creates a scenario without clients.
      *
-     * @param boundMicros the error bound of all clocks, or 0 if they have none
+     * @param boundMicros the error bound of all clocks, or 0 if the clocks have no error bound
      */
     public RangeScenario(
             World world, RangeHistoryChecker rangeHistoryChecker, long boundMicros, long paceNanos, Duration deadline) {
@@ -67,7 +73,8 @@ public final class RangeScenario {
     /**
      * Starts a client. Some clients start late, without having received a timestamp from any range.
      *
-     * @param shouldContinue checked before each operation; the client stops when it is false
+     * @param shouldContinue a condition that is checked before each operation; the client stops when the condition is
+     *     false
      * @return the process of the client
      */
     public KillableProcess addClient(BooleanSupplier shouldContinue) {
@@ -78,7 +85,10 @@ public final class RangeScenario {
         return rangeTestClient.process;
     }
 
-    /** {@return a request to the directory to split or merge at one of the test keys} */
+    /**
+     * {@return a request to split or merge ranges at one of the test keys; it is addressed to the directory (the group
+     * that maps keys to ranges)}
+     */
     public static Request border(int key, boolean splits) {
         Border border = Border.newBuilder().setKey(Values.key(key)).build();
         return (splits
@@ -87,7 +97,10 @@ public final class RangeScenario {
                 .build();
     }
 
-    /** Requests a split at a random key, or a merge if a range begins there, without waiting for the result. */
+    /**
+     * Requests a split at a random key. If a range already begins at that key, requests a merge instead. The method
+     * does not wait for the result.
+     */
     public void changeBorder() {
         int key = world.random().nextInt(1, Values.KEYS);
         boundaryChanges.add(world.propose(GroupNames.DIRECTORY, border(key, true))
@@ -107,7 +120,8 @@ public final class RangeScenario {
     }
 
     /**
-     * Waits until the hosts have finished all remaining work without clients, reads all keys, and checks the history.
+     * Waits until the hosts have finished all remaining work, with no help from clients. Then reads all keys and checks
+     * the history.
      */
     public void checkEnd(Duration within) {
         customers.forEach(rangeTestClient -> rangeTestClient.end(Transaction.Status.UNKNOWN));
@@ -126,8 +140,8 @@ public final class RangeScenario {
     }
 
     /**
-     * {@return a description of unfinished work; empty if each key has one owner and no transaction or transfer
-     * remains}
+     * {@return a description of unfinished work; empty if each key belongs to exactly one range and no transaction or
+     * transfer is still in progress}
      */
     private String open(Caller caller) {
         Request.Builder transfers = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());

@@ -49,7 +49,7 @@ final class RangeTestClient {
         this.cache = random.nextInt(3) == 0 ? new Cache(client, rangeScenario.age, 1 << 20) : null;
     }
 
-    /** Runs operations while the condition is true. A failed operation does not prevent the next one. */
+    /** Runs operations while the condition is true. If an operation fails, the next operation still runs. */
     CompletableFuture<Void> run(BooleanSupplier shouldContinue) {
         return !shouldContinue.getAsBoolean()
                 ? Futures.done()
@@ -151,7 +151,7 @@ final class RangeTestClient {
         });
     }
 
-    /** Reads all keys in a transaction, which must commit. */
+    /** Reads all keys in one transaction. That transaction must commit. */
     CompletableFuture<Boolean> readAll() {
         Operation operation = begin(Operation.Kind.TRANSACTION);
         ClientTransaction clientTransaction = client.transaction();
@@ -192,7 +192,7 @@ final class RangeTestClient {
                 });
     }
 
-    /** A scan counts as a read of each key in its span, so that phantom keys are detected. */
+    /** Records a scan as a read of every key in its span, including absent keys, so that phantom keys are detected. */
     private CompletableFuture<Void> scan(Operation operation, Source source, int from, int to) {
         Map<Integer, ByteString> found = new HashMap<>();
         return scan(operation, source, new Span(Values.key(from), Values.key(to)), found)

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** The keys and values of a simulation. Even keys hold growing lists. Odd keys hold registers, which can be deleted. */
+/**
+ * The keys and values of a simulation. Each even key holds a growing list. Each odd key holds a single value, which can
+ * be overwritten or deleted.
+ */
 final class Values {
 
     static final int KEYS = 6;
@@ -19,7 +22,9 @@ final class Values {
 
     private Values() {}
 
-    /** {@return the key with a number; {@code KEYS} is also valid, as the end of a span} */
+    /**
+     * {@return the key with the given number; the number may also be {@code KEYS}, to denote the end of a span of keys}
+     */
     static ByteString key(int number) {
         return NAMES.get(number);
     }

@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The environment in which simulated clients and maintenance tasks reach their groups. It is single-threaded and
- * determined by a seed.
+ * The environment in which simulated clients and maintenance tasks reach their groups. The environment is
+ * single-threaded, and a seed determines its behavior.
  */
 public interface World {
 
@@ -30,15 +30,16 @@ public interface World {
 
     CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query);
 
-    /** Advances time until a condition is true, and fails after the timeout. */
+    /** Advances time until a condition is true. Fails if the timeout expires first. */
     void await(String what, Duration within, BooleanSupplier isTrue);
 
     /** {@return the numbers of the ranges that have groups} */
     Set<Integer> ranges();
 
     /**
-     * {@return a clock whose error is the full bound or a random part of it at each reading; a hybrid clock for bound
-     * 0}
+     * {@return a clock that is either always wrong by the full error bound, or wrong by a new random part of the bound
+     * at each reading; if {@code boundMicros} is 0, a clock that has no error bound and is offset by {@code
+     * skewMicros}}
      */
     default Supplier<Interval> clock(long boundMicros, long skewMicros) {
         int side = random().nextInt(-1, 2);

@@ -10,13 +10,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Records how a planted bug was caught, as one row of the file that {@link PlantedBugsTest} replays. The file is a
- * Markdown page, so that it also serves as documentation.
+ * Records how a planted bug (a deliberate bug that the tests must find) was caught. Each instance is one row of the
+ * file that {@link PlantedBugsTest} replays. The file is a Markdown page, so that it also serves as documentation.
  *
  * @param name the name of the bug
- * @param check the start of the message of the check that caught the bug with the first seed
+ * @param check the check that caught the bug with the first seed, identified by the start of its failure message
  * @param seeds the first two seeds that caught the bug
- * @param tried the number of seeds that were run to find those two
+ * @param tried the number of seeds that were run to find those two seeds
  * @param events the number of events per seed
  * @param seconds the CPU time of the search
  */
@@ -44,7 +44,7 @@ record Catch(String name, String check, List<Long> seeds, long tried, long event
             |---|---|---|
             """;
 
-    /** {@return the part of a message that names the check} It ends before the first colon or digit. */
+    /** {@return the part of a message that names the check} That part ends before the first colon or digit. */
     static String check(String found) {
         String thrown = "dev.multipaxos.core.";
         String message = found.startsWith(thrown) ? found.substring(thrown.length()) : found;
@@ -84,7 +84,7 @@ record Catch(String name, String check, List<Long> seeds, long tried, long event
     }
 
     /**
-     * Formats the record. It lists the bugs that were caught, and then the pending ones.
+     * Formats the Markdown page. The page lists the bugs that were caught, and then the pending bugs.
      *
      * @param catches the catches, by bug name
      * @return the complete page

@@ -4,7 +4,9 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs in divergence detection: how members compare their replicas, and which member stops when they differ. */
+/**
+ * Bugs in divergence detection: how members compare their replicas, and which member stops when the replicas differ.
+ */
 final class CopyMutants {
     private static final String WHOLE_MEMBERS = "testkit.sim.DifferingCopiesTest.";
     private static final String ONE_MEMBER = "runtime.divergence.DivergenceDetectorTest.";

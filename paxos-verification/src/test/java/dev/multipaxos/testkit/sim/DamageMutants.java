@@ -10,7 +10,7 @@ final class DamageMutants {
 
     private DamageMutants() {}
 
-    /** Bugs in the handling of lost records for slots after the chosen prefix. */
+    /** Bugs in how a node handles lost journal records whose slots lie after the chosen prefix of the log. */
     static List<Mutant> unknown() {
         return List.of(
                 core(
@@ -64,7 +64,7 @@ final class DamageMutants {
                                 "core.ReplayTest.a_corrupt_slot_after_the_chosen_prefix_is_unknown_until_a_later_record_covers_it"));
     }
 
-    /** Bugs in the handling of lost records for slots within the chosen prefix. */
+    /** Bugs in how a node handles lost journal records whose slots lie within the chosen prefix of the log. */
     static List<Mutant> rebuilding() {
         return List.of(
                 core(
@@ -137,7 +137,7 @@ final class DamageMutants {
                                 "runtime.journal.DiskSpaceMonitorTest.each_change_of_the_disk_space_level_is_detected_once_in_both_directions"));
     }
 
-    /** Bugs in checking that a member still has the storage that its peers have recorded. */
+    /** Bugs in the check that a member still has the same data directory that its peers have recorded for it. */
     static List<Mutant> identity() {
         return List.of(
                 runtime(

@@ -74,7 +74,7 @@ class DeterminismTest {
                         Simulate.class,
                         Replica.class,
                         FileStorage.class,
-                        // This module does not read the protobuf module.
+                        // Loaded by name, because this Java module has no access to the protobuf module.
                         classNamed("com.google.protobuf.CodedInputStream"),
                         Logger.class,
                         CommandLine.class)

@@ -19,7 +19,10 @@ class DifferingCopiesTest {
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 
-    /** The seconds to wait for one comparison. An interval lasts ten seconds, and the next command closes it. */
+    /**
+     * The number of seconds to wait until the members have compared their replicas once. Each comparison covers an
+     * interval of ten seconds, and the first command after those ten seconds closes the interval.
+     */
     private static final int INTERVAL = 12;
 
     private static final long FIRST_SEED = 5_000_001;
@@ -135,7 +138,8 @@ class DifferingCopiesTest {
     }
 
     /**
-     * The simulated members are killed, lose power, are upgraded, and install snapshots in the middle of an interval.
+     * In the middle of a comparison interval, the simulated members are killed, lose power, are upgraded, or install
+     * snapshots.
      */
     @Test
     void simulated_runs_never_report_a_false_divergence() {

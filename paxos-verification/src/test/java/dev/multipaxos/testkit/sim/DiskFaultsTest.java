@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the faults of the simulated disk, and that a cluster tolerates them. */
+/** Tests the faults that the simulated disk injects, and checks that a cluster tolerates these faults. */
 class DiskFaultsTest {
     private static final long EVENTS = 5_000;
     private static final String JOURNAL = "journal-1";
@@ -234,7 +234,10 @@ class DiskFaultsTest {
         assertThat(lastWithoutFirst).isTrue();
     }
 
-    /** The simulated disk never loses the last batch, because no storage could detect that loss. */
+    /**
+     * The simulated disk never loses the last batch of journal writes, because no storage implementation could detect
+     * that loss.
+     */
     @Test
     void a_segment_renamed_from_the_reserve_loses_a_write_only_if_another_write_follows() throws Exception {
         disk.create("RESERVE").close();

@@ -7,7 +7,7 @@ import static dev.multipaxos.testkit.sim.Mutant.storage;
 
 import java.util.List;
 
-/** Bugs that appear only after a long time, at the memory limit, or at a boundary size. */
+/** Bugs that appear only after a long time, at the memory limit, or when a size is near a boundary. */
 final class EnduranceMutants {
 
     private EnduranceMutants() {}

@@ -4,7 +4,9 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs in the events that a state machine receives without a command: timers and session ends. */
+/**
+ * Bugs in the events that a state machine receives without a command: the firing of a timer and the end of a session.
+ */
 final class EventMutants {
     private static final String SIMULATED =
             "testkit.sim.TimersTest.timers_and_session_ends_are_delivered_in_the_same_slots_on_all_nodes_despite_faults";

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the state machine's progress wakes the event loop only if the loop is waiting for it. */
+/** Tests that the state machine's progress wakes the event loop only if the loop is waiting for that progress. */
 class FewTurnsTest {
     private static final Duration DEADLINE = Duration.ofMinutes(1);
 

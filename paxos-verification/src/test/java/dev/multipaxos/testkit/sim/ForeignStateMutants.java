@@ -5,7 +5,8 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 import java.util.List;
 
 /**
- * Bugs that let foreign or stale state into a cluster. The recorded seeds do not select the faults that reveal them.
+ * Bugs that let a cluster accept stale state or state from elsewhere. The seeds that are recorded for planted bugs do
+ * not select the faults that reveal these bugs, so each bug specifies a test that finds it.
  */
 final class ForeignStateMutants {
 

@@ -7,11 +7,15 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that simulated clusters reject the state of other clusters and stale copies of their own, while nodes crash.
+ * Tests that a simulated cluster rejects both the state of other clusters and stale copies of its own state. Nodes
+ * crash during these runs.
  */
 class ForeignStateTest {
 
-    /** {@return the coverage of several seeds; a seed fails with a violation if foreign state is accepted} */
+    /**
+     * {@return the combined coverage of the runs with several seeds; a run fails with a violation if a node accepts
+     * foreign state}
+     */
     private static Coverage run(Fault fault, int seeds) {
         SimulationConfig config = new SimulationConfig(3, 5, List.of(fault, Fault.KILL, Fault.PARTITION))
                 .withForced(Set.of(fault))

@@ -7,18 +7,21 @@ import dev.multipaxos.PaxosException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests recovery from disks that stay full for a day, even if the node deletes files. */
+/**
+ * Tests that nodes recover after their disks have been full for a day. During that day, a disk stays full even if its
+ * node deletes files.
+ */
 class FullDiskDayTest {
 
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 
     /**
-     * The time that a node needs to notice free space. It checks the volume once a second, and retries a failed segment
-     * allocation after sixteen seconds.
+     * The time that a node needs to notice free space. The node checks the volume once a second. If the node fails to
+     * allocate a journal segment, it tries again after sixteen seconds.
      */
     private static final Duration DETECTION_TIME = Duration.ofSeconds(20);
 
-    /** The remaining free space, which is enough for the small files but not for a segment. */
+    /** The remaining free space, which is enough for the node's small files but not for a journal segment. */
     private static final int LEFT_BYTES = 100_000;
 
     private final SteppedCluster cluster = new SteppedCluster();

@@ -9,8 +9,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Generates random calls, catalog changes and faults for simulated hosts. The seed selects the kinds. At most one host
- * loses data, and in that case all groups have at least three members, so every group must recover.
+ * Generates random calls, catalog changes and faults for simulated hosts. The seed selects which kinds of faults and
+ * catalog changes occur. At most one host loses data. In a run with data loss, all groups have at least three members,
+ * so every group must be able to recover.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The invariant checker verifies the results.
 final class HostChaos {
@@ -82,7 +83,7 @@ final class HostChaos {
         });
     }
 
-    /** Creates all groups. Only the first ten may have large snapshots. */
+    /** Creates all groups. Only the first ten groups may have large snapshots. */
     void createAll() {
         names.stream().map(name -> create(any(world.up()), name)).toList().forEach(world::await);
     }
@@ -102,7 +103,7 @@ final class HostChaos {
 
     /**
      * Injects calls and faults for the given time. In each second a different random subset of the groups receives
-     * calls, so that the other groups can become quiescent.
+     * calls, so that the other groups can become quiescent (stop sending messages).
      */
     void runFor(int seconds) {
         int ticksBetweenFaults = 5 << random.nextInt(4);

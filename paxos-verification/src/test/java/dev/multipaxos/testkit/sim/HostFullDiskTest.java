@@ -17,15 +17,18 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Another program consumes all free space on a host's disk. The host must keep running, and must recover when space is
- * freed.
+ * Tests a host whose free disk space is entirely consumed by another program. The host must keep running, and must
+ * recover when space is freed.
  */
 class HostFullDiskTest {
 
     private final SteppedHosts world = new SteppedHosts(1);
     private final HostSimulation checks = new HostSimulation(world);
 
-    /** Fills the disk again every second, for longer than the pause between two urgent journal compactions. */
+    /**
+     * Keeps the disk full by filling it again every second. This lasts longer than the pause between two urgent journal
+     * compactions.
+     */
     private void keepFull(SteppedHost host) {
         for (int second = 0; second < 12; second++) {
             host.disk.fill(0);
@@ -90,7 +93,10 @@ class HostFullDiskTest {
         }
     }
 
-    /** Writes more small snapshots than fit into the segments that the storage has set aside. */
+    /**
+     * Writes so many small snapshots that they do not fit into the journal segments that the file storage has set
+     * aside.
+     */
     private static void snapshotAllGroups(SharedJournal journal, long slot) throws IOException {
         for (int group = 1; group <= 30; group++) {
             try (SnapshotStore.Writer writer = journal.part(group).snapshots().create(group, slot)) {

@@ -28,8 +28,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the invariants of simulated hosts by observing their groups' messages, executed commands and results. It
- * records the first violation instead of throwing, because a host would treat an exception as the failure of one group.
+ * Checks the invariants of simulated hosts by observing their groups' messages, executed commands and results. The
+ * checker records the first violation instead of throwing it, because a host would treat an exception as the failure of
+ * one group.
  */
 final class HostInvariantChecker implements PeerFrames {
 
@@ -53,7 +54,8 @@ final class HostInvariantChecker implements PeerFrames {
     private final Map<Integer, Long> executedAt = new HashMap<>(); // The history index of each command.
     private final Set<Integer> refused = new HashSet<>();
     private final Map<Integer, String> names = new HashMap<>();
-    private final Map<String, Integer> endedUpTo = new HashMap<>(); // Per name, the highest id of a removed group.
+    // For each group name, the highest id of a removed group.
+    private final Map<String, Integer> endedUpTo = new HashMap<>();
     private final Map<GroupMember, SentState> sentStates = new HashMap<>();
     private @Nullable AssertionError violation;
     private long groupFrames;
@@ -160,8 +162,8 @@ final class HostInvariantChecker implements PeerFrames {
     }
 
     /**
-     * Checks a call for linearizability. The history is a single sequence, so the call must be ordered after all
-     * entries that any caller had seen when it began.
+     * Checks a call for linearizability. A group's history is a single sequence, so the call must be ordered after all
+     * entries that any caller had seen when the call began.
      */
     private CompletableFuture<Long> answered(int group, int adds, CompletableFuture<Long> call) {
         long least = seenUpTo.getOrDefault(group, 0L) + adds;
@@ -217,8 +219,8 @@ final class HostInvariantChecker implements PeerFrames {
     }
 
     /**
-     * Checks a member that has just opened. It must remember every promise and vote that it has sent, unless it has
-     * marked the slot of a vote as lost to corruption.
+     * Checks a group member that a host has just opened. The member must remember every promise and vote that it has
+     * sent. The only exception is a vote in a slot that the member has marked as lost to corruption.
      */
     void opened(int group, Replica replica) {
         GroupMember groupMember = new GroupMember(group, replica.self());

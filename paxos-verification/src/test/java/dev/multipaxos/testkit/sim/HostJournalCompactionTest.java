@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests compaction and recovery of the journal that the groups of a simulated host share. */
+/** Tests compaction and recovery of a simulated host's journal, which is shared by all groups on that host. */
 class HostJournalCompactionTest {
 
     private final SteppedHosts world = new SteppedHosts(1);
@@ -33,7 +33,7 @@ class HostJournalCompactionTest {
         return world.host(world.leader("g0") % 3 + 1);
     }
 
-    /** Writes to another group until all current segments have been deleted. */
+    /** Writes to the group {@code g1} until all of the host's current journal segments have been deleted. */
     private void writeUntilCompacted(SteppedHost host) {
         List<String> old = host.segments();
         world.write(host.id, "g1", 5);
@@ -136,7 +136,8 @@ class HostJournalCompactionTest {
                 world.write(host.id, "large", 1);
             }
             world.pass(world.elections(1));
-            // The host's catalog advances beyond its disk, so that the next start does not know the group.
+            // The host's catalog gets ahead of the data on the host's disk, so that the host does not know the group at
+            // its next start.
             world.await(other.runtime().catalogNode().calls().transferLeadership(other.id, SteppedHosts.TIMEOUT));
             host.stall(SteppedHost.STORAGE, world.elections(2));
             host.losePowerIn(operation);
@@ -167,8 +168,8 @@ class HostJournalCompactionTest {
     }
 
     /**
-     * {@return the last record of each group, kind and slot} Also asserts that the record of a chosen prefix is never
-     * replayed before a slot that it covers.
+     * {@return the last journal record for each combination of group, record kind and slot} Also asserts the order of
+     * the replay: a record that marks a prefix as chosen is never replayed before a record for a slot in that prefix.
      */
     private Map<String, Object> replay(long memoryBytes) throws IOException {
         Map<String, Object> last = new TreeMap<>();

@@ -39,7 +39,7 @@ final class HostNetwork {
     /** The fraction of frames that are delayed, and may therefore be reordered. */
     double lateness;
 
-    /** The filter that is applied to each frame, except bulk frames, when it is sent. */
+    /** The filter that is applied to each frame when the frame is sent. Bulk frames are not filtered. */
     Filter filter = (from, to, frame) -> true;
 
     private final SteppedHosts world;
@@ -95,7 +95,7 @@ final class HostNetwork {
         }
     }
 
-    /** The transport of one incarnation of a host. */
+    /** The transport that a host uses from one start until its next crash or shutdown. */
     final class End implements Transport {
         private final int id;
         private final Set<Integer> wanted = new TreeSet<>();

@@ -9,7 +9,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests when the groups of simulated hosts become quiescent, which events wake them, and which host leads them. */
+/**
+ * Tests when the groups of simulated hosts become quiescent (stop sending messages), which events wake the groups, and
+ * which host leads each group.
+ */
 class HostQuiescenceTest {
 
     private final SteppedHosts world = new SteppedHosts(1);

@@ -7,7 +7,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Sessions of a hosted group across outages, in simulated time. Each host is the client of its own session. */
+/**
+ * Tests how outages affect the sessions of a hosted group, in simulated time. Each host acts as a client and has its
+ * own session.
+ */
 class HostSessionOutageTest {
     private static final String GROUP = "locks";
     private static final Duration OUTAGE = Duration.ofSeconds(150);

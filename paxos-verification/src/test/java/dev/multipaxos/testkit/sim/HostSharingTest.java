@@ -49,7 +49,10 @@ class HostSharingTest {
         assertThat(world.await(slowCount)).isLessThan(40);
     }
 
-    /** Simulated time passes inside {@code apply}, so all steps during that time act as a second thread. */
+    /**
+     * The test advances simulated time from inside {@code apply}. All simulation steps during that time therefore
+     * behave as if they ran on a second thread.
+     */
     @Test
     void a_hung_state_machine_is_not_entered_by_a_second_thread_and_blocks_no_other_group() {
         world.bootstrap(3);

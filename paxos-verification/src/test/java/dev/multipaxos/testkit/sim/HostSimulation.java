@@ -18,15 +18,16 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/** One run of simulated hosts. It injects faults, heals them, and then checks that all groups recover. */
+/** One run of simulated hosts. The run injects faults, ends them, and then checks that all groups recover. */
 final class HostSimulation {
 
     private static final int SECONDS = 8;
     private static final int HEALED_ELECTIONS = 4;
 
     /**
-     * The time limit, in election timeouts, while one host is unavailable. The election timeout may have grown
-     * eightfold, and a node that fetches a snapshot waits ten seconds for a silent sender.
+     * The time within which a group must choose a command while one host is unavailable, measured in election timeouts.
+     * The limit allows for two delays: the election timeout may have grown eightfold, and a node that fetches a
+     * snapshot waits ten seconds if the sender does not respond.
      */
     private static final int ONE_OUT_ELECTIONS = 60;
 
@@ -102,7 +103,10 @@ final class HostSimulation {
         checkChoose("every group chooses a command", group -> true, proposesImmediately, HEALED_ELECTIONS);
     }
 
-    /** Makes one host unavailable in a random way, and checks that the remaining majorities still choose commands. */
+    /**
+     * Makes one host unavailable in a random way, and checks that the groups that still have a majority continue to
+     * choose commands.
+     */
     private void checkMajoritiesChoose(SteppedHost out) {
         int way = out.isUp() ? world.random.nextInt(6) : 0;
         world.note(out + " becomes unavailable (variant " + way + ")");
@@ -187,7 +191,10 @@ final class HostSimulation {
                         .allMatch(host -> host.runtime().status().pendingCalls() == 0));
     }
 
-    /** Checks that, without any calls, all members catch up, all timers fire, and all groups then stop sending. */
+    /**
+     * Checks that all members catch up, that all timers fire, and that all groups then stop sending messages. No calls
+     * are made during this check.
+     */
     void checkAllQuiescent() {
         world.await("all members have caught up, and all groups are quiescent and silent", SteppedHosts.TIMEOUT, () -> {
             long frames = world.witness.groupFrames();
@@ -224,8 +231,9 @@ final class HostSimulation {
     }
 
     /**
-     * {@return whether a snapshot transfer prevents the deletion of old segments} The log after a sent snapshot is kept
-     * for half a minute. Compaction copies such a log only for an ordinary group on a disk without corruption.
+     * {@return whether a snapshot transfer prevents the deletion of old segments} When a node sends a snapshot, it
+     * keeps the log entries that follow the snapshot for half a minute. Journal compaction copies these entries to new
+     * segments only if the group is not the catalog and the disk has no corruption.
      */
     private static boolean keepsLogInPlace(SteppedHost host) {
         return host.runtime().catalogNode().transfers().lowestNeeded(0) != Long.MAX_VALUE
@@ -236,7 +244,10 @@ final class HostSimulation {
                                         open != null && open.node().transfers().lowestNeeded(0) != Long.MAX_VALUE));
     }
 
-    /** Checks that all current segments are deleted while an additional group keeps writing. */
+    /**
+     * Creates an additional group that keeps writing, and checks that all current journal segments are eventually
+     * deleted.
+     */
     private void checkJournalsAreShort() {
         List<SteppedHost> hosts = world.up();
         SteppedHost first = hosts.get(0);

@@ -9,7 +9,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Simulates complete hosts. {@code -Dhosts.seeds} sets the number of seeds, and {@code -Dhosts.first} the first seed.
+ * Simulates complete hosts. {@code -Dhosts.seeds} sets the number of seeds, and {@code -Dhosts.first} sets the first
+ * seed.
  */
 class HostSimulationTest {
 

@@ -43,14 +43,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one history of range transactions on complete simulated hosts, under the faults of {@link HostChaos}. Each call
- * is made directly on a host of its group, as by an embedded application, so {@code HostClient} is not simulated.
+ * is made directly on a host that runs the target group, as an application that embeds the host would do. {@code
+ * HostClient} is therefore not simulated.
  */
 final class HostedRanges implements World {
 
     private static final int SECONDS = 8;
     private static final Duration DEADLINE = Duration.ofSeconds(3);
 
-    /** Makes ranges split by size during a history. Splits that were not requested explicitly are merged again. */
+    /**
+     * A policy under which ranges split during a history because of their size. Ranges that were split without an
+     * explicit request are merged again.
+     */
     private static final Policy POLICY = new Policy(8 << 10, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofSeconds(2));
 
     private final SteppedHosts world;
@@ -59,7 +63,7 @@ final class HostedRanges implements World {
     private final RangeHistoryChecker rangeHistoryChecker;
     private final GroupType<StateMachine<Request, Answer>, Request, Answer> directoryType;
     private final GroupType<StateMachine<Request, Answer>, Request, Answer> rangeType;
-    private final Set<HostRuntime> kept = new HashSet<>(); // The incarnations that already run range maintenance.
+    private final Set<HostRuntime> kept = new HashSet<>(); // The host runtimes that already run range maintenance.
     private boolean isOver;
 
     private HostedRanges(long seed) {
@@ -159,8 +163,8 @@ final class HostedRanges implements World {
     }
 
     /**
-     * Runs a host's range maintenance. It stops within one tick of the host's crash, and may still send requests until
-     * then.
+     * Runs a host's range maintenance. If the host crashes, the maintenance stops within one tick, and may still send
+     * requests until it stops.
      */
     private void watch(
             SteppedHost host, HostRuntime life, KillableProcess process, Maintenance maintenance, long dueNanos) {
@@ -222,8 +226,8 @@ final class HostedRanges implements World {
     }
 
     /**
-     * Sends a call to a host. Only a response that the group does not exist is passed on as such. A response that names
-     * other hosts becomes an {@code Unavailable} failure.
+     * Sends a call to a host. A {@code NotHere} failure is passed on unchanged only if it means that the group does not
+     * exist. If the failure lists other hosts for the group, it is converted to an {@code Unavailable} failure.
      */
     private CompletableFuture<Answer> call(
             int group,

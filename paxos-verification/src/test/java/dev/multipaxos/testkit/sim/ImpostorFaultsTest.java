@@ -8,8 +8,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that a node that uses a member's id without that member's current storage is rejected and stops with the
- * reason, while the other members continue.
+ * Tests impostors: nodes that use a member's id but do not have that member's current data directory. An impostor must
+ * be rejected, and must stop and report the reason. The other members must continue.
  */
 class ImpostorFaultsTest {
     private static final long EVENTS = 5_000;

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the leak check on the unmodified library, which is loaded outside its module so that the check can read private
- * fields. {@link LeakMutants} lists leaks that the check must detect.
+ * Runs the check for resource leaks on the unmodified library. The library is loaded outside its Java module, so that
+ * the check can read private fields. {@link LeakMutants} lists leaks that the check must detect.
  */
 class LeakCheckTest {
 

@@ -6,7 +6,8 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 import java.util.List;
 
 /**
- * Bugs in leases. Each either lets another node lead during a lease, or relies on a lease without sufficient grounds.
+ * Bugs in leases. Each bug either lets another node lead during a lease, or makes a leader rely on a lease without
+ * sufficient grounds.
  */
 final class LeaseMutants {
 

@@ -28,7 +28,10 @@ class Ledger implements StateMachine<Long, Long> {
     enum Kind {
         SMALL,
         TIMED,
-        /** A group whose snapshots are large enough to be separate files, except for the first few. */
+        /**
+         * A group whose snapshots are large enough to be stored as separate files. Only its earliest snapshots are
+         * smaller.
+         */
         LARGE,
         /** A group whose state machine implements {@code sessionEnded}. */
         HOLDING,
@@ -70,7 +73,7 @@ class Ledger implements StateMachine<Long, Long> {
         this.isLarge = isLarge;
     }
 
-    /** {@return a command with the given number, which also sets a timer unless {@code timer} is zero} */
+    /** {@return a command with the given number; the command also sets a timer unless {@code timer} is zero} */
     static long command(int number, Duration timer) {
         return timer.toMillis() << 32 | number;
     }
@@ -162,7 +165,7 @@ class Ledger implements StateMachine<Long, Long> {
         static final Commit NONE = new Commit(0, 0, 0, 0, Map.of());
     }
 
-    /** A ledger with its own store, which commits at every third slot. */
+    /** A ledger with its own durable store. The ledger commits its state to the store at every third slot. */
     static final class Stored extends Ledger implements DurableStateMachine<Long, Long> {
         private final Map<Bytes, Bytes> entries = new LinkedHashMap<>();
         private final Consumer<Commit> store;

@@ -4,7 +4,7 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs in the agreement on the feature levels that all members support. */
+/** Bugs in how the members agree on the feature levels that all of them support. */
 final class LevelMutants {
 
     private LevelMutants() {}

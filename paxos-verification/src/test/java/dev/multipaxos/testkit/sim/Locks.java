@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workload of locks that belong to sessions. A lock is released when it expires or when its session ends. A command
- * encodes the number of a lock and a duration.
+ * A workload of locks that belong to sessions. A lock is released when it expires or when the session that holds it
+ * ends. A command encodes two values: the number of a lock and the duration for which to hold it.
  */
 final class Locks implements Workload<Long, Long> {
 
@@ -25,7 +25,7 @@ final class Locks implements Workload<Long, Long> {
     private record Held(long session, Instant until) {}
 
     private long timers; // The timers that have fired, summed over all nodes.
-    private long ended; // The session ends that released locks, summed over all nodes.
+    private long ended; // How often the end of a session released locks, summed over all nodes.
 
     long timers() {
         return timers;
@@ -46,7 +46,7 @@ final class Locks implements Workload<Long, Long> {
             if (held.containsKey(lock)) {
                 return -1 - given;
             }
-            if (at.session() != 0) { // A lock is granted only to a session, whose end releases it.
+            if (at.session() != 0) { // Only a session can hold a lock. The lock is released when the session ends.
                 held.put(lock, new Held(at.session(), at.logTime().plusMillis(command / LOCKS)));
                 given++;
             }

@@ -6,14 +6,15 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 import java.util.List;
 
 /**
- * Bugs in membership changes ({@code docs/internals/membership.md}). The recorded seeds do not change the membership,
- * so each bug is detected by a small test that provokes the resulting disagreement, stale read or stall.
+ * Bugs in membership changes ({@code docs/internals/membership.md}). The simulation seeds that are recorded for planted
+ * bugs do not change the membership. Each bug is therefore detected by a small test, which provokes the disagreement,
+ * stale read or stall that the bug causes.
  */
 final class MemberMutants {
 
     private MemberMutants() {}
 
-    /** Bugs in determining which members decide a slot and which may lead. */
+    /** Bugs in determining which members vote on a slot and which members may lead. */
     static List<Mutant> deciding() {
         return List.of(
                 core(
@@ -94,7 +95,7 @@ final class MemberMutants {
                                 "core.DecidersTest.a_node_that_may_not_campaign_still_polls_its_peers_so_that_a_leader_is_elected"));
     }
 
-    /** Bugs in distinguishing two storages with the same node id. */
+    /** Bugs in distinguishing two data directories that have the same node id. */
     static List<Mutant> storages() {
         return List.of(
                 core(
@@ -131,7 +132,7 @@ final class MemberMutants {
                         .foundBy("core.ReconfigurationTest.only_valid_changes_in_the_log_take_effect"));
     }
 
-    /** Bugs in deciding when the new members can take over and the old members can be released. */
+    /** Bugs in deciding when the new members can take over and when the old members are no longer needed. */
     static List<Mutant> takeover() {
         return List.of(
                 core(
@@ -199,7 +200,10 @@ final class MemberMutants {
                                 "core.ChangingLeadersTest.a_read_must_be_confirmed_by_the_voters_at_the_start_of_its_round"));
     }
 
-    /** Bugs that affect a returning or sole member after the other members have been removed. */
+    /**
+     * Bugs that appear after the other members have been removed. They affect a member that returns to the cluster or
+     * that is the only member.
+     */
     static List<Mutant> left() {
         return List.of(
                 core(
@@ -239,7 +243,7 @@ final class MemberMutants {
                                 "runtime.snapshot.SnapshotTransferTest.a_transfer_ends_when_its_receiver_catches_up_from_the_log_instead"));
     }
 
-    /** Bugs in the handshake, which decides whether a node is admitted and with which storage. */
+    /** Bugs in the handshake, which decides whether a node is admitted and which storage id the node must have. */
     static List<Mutant> handshakes() {
         return List.of(
                 runtime(

@@ -9,8 +9,9 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bug that is planted by replacing text in one of the library's source files. The file is compiled in memory and the
- * whole library is loaded again with it, so the library needs no test hooks.
+ * A deliberate bug that is planted by replacing text in one of the library's source files. The modified file is
+ * compiled in memory, and the whole library is loaded again with the modified classes. The library therefore needs no
+ * test hooks.
  *
  * @param name the name of the bug, in capitals
  * @param breaks a sentence that describes the bug's effect
@@ -70,9 +71,10 @@ record Mutant(String name, String breaks, String file, String original, String r
     }
 
     /**
-     * {@return a copy of this bug that a test must catch instead of the simulator}
+     * {@return a copy of this bug that must be caught by a test rather than by the simulator}
      *
-     * @param method the test's class, relative to {@code dev.multipaxos}, and its method
+     * @param method the name of the test's class (relative to {@code dev.multipaxos}), followed by the name of the test
+     *     method
      */
     Mutant foundBy(String method) {
         return new Mutant(name, breaks, file, original, replacement, method, pending);
@@ -81,7 +83,7 @@ record Mutant(String name, String breaks, String file, String original, String r
     /**
      * {@return a copy of this bug that need not be caught yet}
      *
-     * @param why the check or fault that is missing
+     * @param why the check or fault that is still missing and would be needed to catch the bug
      */
     Mutant pendingAs(String why) {
         return new Mutant(name, breaks, file, original, replacement, test, why);

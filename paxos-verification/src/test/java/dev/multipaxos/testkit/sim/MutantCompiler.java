@@ -21,7 +21,7 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
-/** Compiles one source file in memory, against the classes that are running. */
+/** Compiles one source file in memory, against the class path of the running JVM. */
 final class MutantCompiler {
 
     private MutantCompiler() {}

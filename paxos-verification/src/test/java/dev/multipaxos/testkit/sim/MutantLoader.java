@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Loads the library and the simulator again, with some classes replaced. The parent loads all other classes. */
+/**
+ * Loads the library and the simulator again, with some classes replaced. The parent class loader loads every class
+ * outside {@code dev.multipaxos}.
+ */
 final class MutantLoader extends ClassLoader {
 
     private static final String OURS = "dev.multipaxos.";
@@ -39,7 +42,8 @@ final class MutantLoader extends ClassLoader {
     /**
      * {@return a function that runs one test, which may belong to another module}
      *
-     * @param test the test's class, relative to {@code dev.multipaxos}, and its method
+     * @param test the name of the test's class (relative to {@code dev.multipaxos}), followed by the name of the test
+     *     method
      */
     LongFunction<@Nullable String> test(String test) {
         int dot = test.lastIndexOf('.');
@@ -59,7 +63,7 @@ final class MutantLoader extends ClassLoader {
             Class<?> loaded = findLoadedClass(name);
             if (loaded == null) {
                 byte[] bytes = bytes(name);
-                // Members compare the code source of their classes, so it must be set.
+                // Cluster members compare the code source of their classes, so each class must have a code source.
                 loaded = defineClass(name, bytes, 0, bytes.length, MutantLoader.class.getProtectionDomain());
             }
             return loaded;
@@ -79,7 +83,7 @@ final class MutantLoader extends ClassLoader {
         }
     }
 
-    /** Reads a test class of another module, which is not on the class path. */
+    /** Reads a test class of another module. Such classes are not on the class path. */
     private static byte[] ofTests(String name, String file) throws ClassNotFoundException, IOException {
         for (String module : MODULES) {
             Path path =

@@ -4,7 +4,10 @@ import static dev.multipaxos.testkit.sim.Mutant.netty;
 
 import java.util.List;
 
-/** Bugs in the production client and transport, which the simulation replaces with its own. */
+/**
+ * Bugs in the production client and transport. The simulation does not run this code, because it has its own client and
+ * transport.
+ */
 final class NettyMutants {
 
     private static final String FAULTY_NETWORK =

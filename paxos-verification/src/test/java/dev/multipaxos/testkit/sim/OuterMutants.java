@@ -7,13 +7,14 @@ import static dev.multipaxos.testkit.sim.Mutant.wire;
 import java.util.List;
 
 /**
- * Bugs outside the core: in the gate that holds messages until their records are durable, the codecs and the storage.
+ * Bugs outside the core protocol. They are in the codecs, in the storage layer, and in the gate (the component that
+ * holds back messages until their journal records are durable).
  */
 final class OuterMutants {
 
     private OuterMutants() {}
 
-    /** Bugs that send a message before its record is durable. */
+    /** Bugs that send a message before the corresponding journal record is durable. */
     static List<Mutant> gate() {
         String binding = "message instanceof Message.Binding && waits";
         return List.of(
@@ -43,7 +44,7 @@ final class OuterMutants {
                         "parked.getFirst().ticket() <= durable + 1"));
     }
 
-    /** Bugs in which a decoded message or record differs from the encoded one. */
+    /** Bugs that cause a decoded message or record to differ from the original that was encoded. */
     static List<Mutant> codecs() {
         return List.of(
                 wire(

@@ -24,7 +24,9 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Bugs of kinds that have occurred in similar systems. Each is injected between two components of a node. */
+/**
+ * Deliberate bugs that resemble bugs found in similar systems. Each bug is injected between two components of a node.
+ */
 enum PlantedBug implements Plant {
     ANSWER_BEFORE_SYNC("the journal reports records as durable before their fsync", AnswerBeforeSync::new),
     PROMISE_NOT_WRITTEN(
@@ -146,7 +148,7 @@ enum PlantedBug implements Plant {
         }
     }
 
-    /** Copies the disk at the second start and restores the copy at the fourth. */
+    /** Copies a node's disk at the node's second start, and restores the copy at its fourth start. */
     private static final class OldCopyRestored implements FaultHook {
         private final Map<Integer, Integer> starts = new HashMap<>();
         private final Map<Integer, SimulatedDisk> copies = new HashMap<>();
@@ -163,7 +165,10 @@ enum PlantedBug implements Plant {
         }
     }
 
-    /** Drops the records of one kind during replay: either all of them, or those after the last chosen prefix. */
+    /**
+     * Drops journal records of one kind during replay. It drops either all such records, or only those that follow the
+     * last {@code ChosenUpTo} record.
+     */
     private record Forgotten(Record like, boolean onlyAfterPrefix) implements FaultHook {
 
         private record Found(int group, int kind, long slotFrom, long slotTo, Bytes bytes) {}
@@ -223,7 +228,9 @@ enum PlantedBug implements Plant {
         }
     }
 
-    /** Raises the watermark of every heartbeat to the highest slot that any leader has proposed. */
+    /**
+     * Raises {@code chosenUpTo} (the commit index) in every heartbeat to the highest slot that any leader has proposed.
+     */
     private static final class WatermarkOfAnotherBallot implements FaultHook {
         private long highest;
 

@@ -18,8 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@code bin/planted-bugs}. It plants each bug and runs consecutive seeds until two of them have caught it.
- * Each search runs on one thread and reports that thread's CPU time, so other load does not affect the figures.
+ * Implements {@code bin/planted-bugs}. The command plants each bug and runs consecutive seeds until two seeds have
+ * caught that bug. Each search runs on one thread and reports that thread's CPU time, so other load does not affect the
+ * figures.
  */
 public final class PlantedBugs {
 
@@ -103,7 +104,7 @@ public final class PlantedBugs {
         }
         long caught = all.stream().filter(searched -> searched.caught() != null).count();
         if (records) {
-            // A bug that survived is not recorded, so PlantedBugsTest fails until it is caught.
+            // A bug that survived is not recorded, so PlantedBugsTest fails until the bug is caught.
             record(all);
         }
         out.println(
@@ -111,7 +112,10 @@ public final class PlantedBugs {
         return caught == all.size() ? 0 : 1;
     }
 
-    /** Searches on a separate thread. A thread that loops within one event cannot be stopped, so it is abandoned. */
+    /**
+     * Searches on a separate thread. If that thread loops forever within one simulated event, it cannot be stopped, so
+     * it is abandoned.
+     */
     private Searched guarded(Plant bug) {
         Search search = new Search(bug);
         Thread thread = new Thread(search, bug.name());
@@ -132,7 +136,7 @@ public final class PlantedBugs {
         return search.result;
     }
 
-    /** Runs the seeds of one bug. */
+    /** Runs consecutive seeds with one bug planted. */
     private final class Search implements Runnable {
         private final Plant bug;
         private volatile long seed; // The current seed, or 0 while the bug is being planted.

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the simulation detects every planted bug. {@code bin/planted-bugs} repeats the search for the seeds. This
- * test takes minutes, so it runs only with {@code -Pall}.
+ * Checks that the simulation detects every planted bug. The test uses recorded seeds; run {@code bin/planted-bugs} to
+ * search for these seeds again. This test takes minutes, so it runs only with {@code -Pall}.
  */
 class PlantedBugsTest {
 
@@ -55,8 +55,8 @@ class PlantedBugsTest {
     }
 
     /**
-     * Tries the recorded seed first. Any change to the simulator's random choices changes the runs, so a bounded search
-     * follows if that seed no longer detects the bug.
+     * Tries the recorded seed first. That seed may no longer detect the bug, because any change to the simulator's
+     * random choices changes the runs. In that case, the method tries a limited number of other seeds.
      */
     private static Optional<String> found(Plant bug) {
         Catch recorded = recorded(bug);

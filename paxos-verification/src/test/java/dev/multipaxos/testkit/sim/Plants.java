@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** All planted bugs: those injected between the components of a node, and mutations of the source code. */
+/**
+ * Lists all planted (deliberate) bugs. Some are injected between the components of a node, and the others are mutations
+ * of the source code.
+ */
 final class Plants {
 
     private static final List<Plant> ALL = Stream.of(

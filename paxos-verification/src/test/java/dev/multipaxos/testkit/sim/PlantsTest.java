@@ -11,15 +11,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the planted bugs still match the source code and the recorded seeds. {@link PlantedBugsTest} runs them.
+ * Checks that the planted bugs still match the source code and the recorded seeds. {@link PlantedBugsTest} is the test
+ * that runs the bugs.
  */
 class PlantsTest {
 
     private static final Map<String, Catch> RECORDED = Catch.recorded();
 
     /**
-     * Checks all mutants without running them. Only the pending mutants are compiled here, because the others are
-     * compiled when they are planted.
+     * Checks all mutants without running them. Only the pending mutants (those that cannot be detected yet) are
+     * compiled here, because the other mutants are compiled when they are planted.
      */
     @Test
     void every_mutant_still_matches_the_source_code() {

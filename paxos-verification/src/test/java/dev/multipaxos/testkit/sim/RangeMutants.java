@@ -3,9 +3,9 @@ package dev.multipaxos.testkit.sim;
 import java.util.List;
 
 /**
- * Bugs in transactions over ranges. Each violates a rule of {@code docs/internals/ranges.md}. The random histories of
- * the state machines must detect them, except for the bugs that need a rare order of events, which have their own
- * tests.
+ * Bugs in transactions over ranges. Each violates a rule of {@code docs/internals/ranges.md}. The test that runs random
+ * histories of the range state machines must detect these bugs. The exceptions are the bugs that need a rare order of
+ * events; they have their own tests.
  */
 final class RangeMutants {
 

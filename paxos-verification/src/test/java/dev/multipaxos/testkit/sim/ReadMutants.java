@@ -5,7 +5,10 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs in reads that any member can serve. Each lets a read see older state than it requested. */
+/**
+ * Bugs in the kinds of read that any member can serve. Each bug lets a read see state that is older than the caller
+ * allowed.
+ */
 final class ReadMutants {
 
     private ReadMutants() {}

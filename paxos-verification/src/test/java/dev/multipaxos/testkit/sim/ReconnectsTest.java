@@ -52,7 +52,7 @@ class ReconnectsTest {
         throw new AssertionError("no member leads");
     }
 
-    /** {@link LeakCheck} reads private fields, which needs the library outside its module. */
+    /** {@link LeakCheck} reads private fields, so this test loads the library outside its Java module. */
     @Test
     void hundreds_of_reconnects_with_calls_in_flight_leave_every_queue_and_budget_empty() {
         assertThat(new MutantLoader(Map.of())
@@ -124,7 +124,7 @@ class ReconnectsTest {
         return response.results().get(0).payload().toByteBuffer().getLong();
     }
 
-    /** Sends a valid command, an invalid one, a read and a watch. None of them changes the sum. */
+    /** Sends a valid command, an invalid command, a read and a watch. None of them changes the sum. */
     private static void sendClientRequests(Member member, int connection, long session) {
         Bytes zero = Codec.int64().encode(0L);
         long sequence = 2L * connection;
@@ -161,7 +161,7 @@ class ReconnectsTest {
         cluster.loses = frame -> isTransferRequest(frame) && ++requests[0] > 0;
         cluster.priorities = id -> 1;
         cluster.restart(preferred, new SteppedCluster.Sum(), 0);
-        int longestSeconds = 16 * 8 * 4; // The first wait is eight election timeouts of four seconds.
+        int longestSeconds = 16 * 8 * 4; // The first wait lasts eight election timeouts, each of four seconds.
 
         cluster.pass(ofSeconds(longestSeconds));
         assertThat(requests[0]).isEqualTo(4);

@@ -10,7 +10,7 @@ final class RuntimeMutants {
 
     private RuntimeMutants() {}
 
-    /** Bugs in the mode in which the event loop syncs the journal itself. */
+    /** Bugs that appear when the event loop itself calls fsync on the journal. */
     static List<Mutant> loop() {
         return List.of(runtime(
                 "journal/JournalJob",

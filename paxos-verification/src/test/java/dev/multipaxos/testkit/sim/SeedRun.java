@@ -4,8 +4,8 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs seeds with the simulation of its own class loader. Its signature uses only JDK types, so that it can be called
- * from another class loader.
+ * Runs seeds with the copy of the simulation that was loaded by the same class loader as this class. The public methods
+ * use only JDK types, so that code from another class loader can call them.
  */
 public final class SeedRun implements LongFunction<@Nullable String> {
 
@@ -25,7 +25,10 @@ public final class SeedRun implements LongFunction<@Nullable String> {
         return found(new Simulation(seed, SimulationConfig.DEFAULT), events);
     }
 
-    /** {@return the description of the violation, without the seed and the event, or null if there is none} */
+    /**
+     * {@return the description of the violation, or null if the run has no violation; the description omits the seed
+     * and the event number}
+     */
     static @Nullable String found(Simulation simulation, long events) {
         try {
             simulation.run(events);

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sessions of complete nodes across outages, in simulated time. Each node is the client of its own session. */
+/**
+ * Tests how outages affect the sessions of complete nodes, in simulated time. Each node acts as a client and has its
+ * own session.
+ */
 class SessionOutageTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final Duration TIMEOUT = Timing.SESSION_TIMEOUT;

@@ -37,8 +37,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three complete nodes that run in one thread, share a simulated clock, and use the real storage on simulated disks.
- * Time advances only when a test waits, so a simulated day takes seconds.
+ * Three complete nodes that run in one thread, share a simulated clock, and use the real storage implementation on
+ * simulated disks. Time advances only when a test waits, so a simulated day takes seconds.
  */
 final class SteppedCluster {
 
@@ -156,7 +156,7 @@ final class SteppedCluster {
             });
         }
 
-        /** Runs one step of each pending task, and returns whether there was any. */
+        /** Runs one step of each pending task, and returns whether any task was pending. */
         private boolean work() throws Exception {
             return !paused && whileItRuns(this::runPendingWork);
         }
@@ -282,10 +282,10 @@ final class SteppedCluster {
         public void close() {}
     }
 
-    /** Gives a member its leader priority when it starts. */
+    /** Maps a member's id to the leader priority with which that member starts. */
     IntUnaryOperator priorities = id -> 0;
 
-    /** Selects the frames between members that the network loses. */
+    /** Decides whether the network loses a frame that one member sends to another. */
     Predicate<Bytes> loses = frame -> false;
 
     private final List<Member> members = new ArrayList<>();

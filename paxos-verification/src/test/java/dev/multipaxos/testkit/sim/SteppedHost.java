@@ -28,7 +28,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated machine with a disk, which runs a real host across restarts. Each step of a host thread is one event. */
+/**
+ * A simulated machine that runs the real host code. The machine has a disk, which survives restarts of the host. Each
+ * step of a host thread is one simulation event.
+ */
 final class SteppedHost {
 
     static final String LOOP = "loop";
@@ -111,7 +114,9 @@ final class SteppedHost {
         return incarnation != null;
     }
 
-    /** {@return whether the host will never run again, because it was removed or its storage refuses to open} */
+    /**
+     * {@return whether the host will never run again, because it was removed or its data directory cannot be opened}
+     */
     boolean isGone() {
         return isGone;
     }
@@ -124,13 +129,16 @@ final class SteppedHost {
         return runtime().calls();
     }
 
-    /** {@return the ledger group with the given name, or null if it does not run on this host} */
+    /**
+     * {@return the group that has the given name and uses a {@link Ledger} as its state machine, or null if it does not
+     * run on this host}
+     */
     HostedGroup.@Nullable Open<Ledger, Long, Long> open(String name) {
         HostedGroup<Ledger, Long, Long> group = isUp() ? calls().find(typeOf(name), name) : null;
         return group == null ? null : group.running();
     }
 
-    /** {@return the group of any type with the given name, or null if it does not run on this host} */
+    /** {@return the group with the given name, regardless of its type, or null if it does not run on this host} */
     HostedGroup.@Nullable Open<?, ?, ?> running(String name) {
         GroupEntry entry = isUp() ? runtime().catalog().group(name) : null;
         for (GroupType<?, ?, ?> type : allTypes()) {
@@ -161,7 +169,7 @@ final class SteppedHost {
         return type(entry == null ? Ledger.Kind.SMALL : Ledger.Kind.valueOf(entry.type()));
     }
 
-    /** {@return the durable end of the host's journal} */
+    /** {@return the position up to which the host's journal is durable} */
     long position() {
         return requireNonNull(incarnation).files.durablePosition();
     }
@@ -279,7 +287,7 @@ final class SteppedHost {
                 world.nanoTime() + time.toNanos();
     }
 
-    /** Makes the storage scan all its files for corruption. */
+    /** Makes the host's file storage scan all its files for corruption. */
     void scrub() {
         FileStorage files = requireNonNull(incarnation).files;
         guarded(() -> {

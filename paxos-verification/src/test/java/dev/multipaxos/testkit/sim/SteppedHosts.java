@@ -53,7 +53,7 @@ final class SteppedHosts implements TimeSource {
     Timing timing = Timing.defaults();
     Limits limits = Limits.defaults().withAlpha(16).withRing(64).withMemoryBytes(256 << 20);
     int segmentBytes = 64 << 10;
-    List<GroupType<?, ?, ?>> otherTypes = List.of(); // The group types in addition to the ledgers.
+    List<GroupType<?, ?, ?>> otherTypes = List.of(); // The group types other than the Ledger types.
     Retention retention = Retention.defaults().withSnapshotEveryBytes(64 << 10).withKeepBytes(0);
 
     private final List<SteppedHost> hosts = new ArrayList<>();
@@ -104,7 +104,7 @@ final class SteppedHosts implements TimeSource {
         nowNanos += time.toNanos();
     }
 
-    /** Advances the time until the condition holds, and fails if it does not hold within the limit. */
+    /** Advances the time until the condition holds. Fails if the condition does not hold within the time limit. */
     void await(String what, Duration within, BooleanSupplier isTrue) {
         long until = nowNanos + within.toNanos();
         while (!isTrue.getAsBoolean()) {
@@ -163,7 +163,10 @@ final class SteppedHosts implements TimeSource {
         return "host" + id + ":1";
     }
 
-    /** Starts an additional host, with the join information that a running host would have sent it. */
+    /**
+     * Starts an additional host. The new host is given the join information that it would otherwise have received from
+     * a running host.
+     */
     SteppedHost join() {
         int id = hosts.size() + 1;
         Bytes founding = BootstrapConfigCodec.encode(
@@ -231,13 +234,16 @@ final class SteppedHosts implements TimeSource {
         return names;
     }
 
-    /** Makes a host the preferred leader of a group, and waits until it leads. */
+    /** Makes a host the preferred leader of a group, and waits until that host leads the group. */
     void lead(int host, String name) {
         await(host(host).calls().prefer(name, host));
         await("the preferred host leads", elections(20), () -> leader(name) == host);
     }
 
-    /** {@return the host of the group's leader with the highest ballot, or 0 if the group has no leader} */
+    /**
+     * {@return the id of the host that leads the group, or 0 if the group has no leader; if several members act as
+     * leaders, the member with the highest ballot counts}
+     */
     int leader(String name) {
         Ballot highest = Ballot.ZERO;
         for (SteppedHost host : hosts) {

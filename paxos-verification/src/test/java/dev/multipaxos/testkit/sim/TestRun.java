@@ -43,7 +43,7 @@ final class TestRun implements LongFunction<@Nullable String> {
         }
     }
 
-    /** Runs the {@code BeforeEach} methods, those of superclasses first. */
+    /** Runs the {@code BeforeEach} methods. The methods of superclasses run first. */
     private static void before(Class<?> type, Object instance) throws ReflectiveOperationException {
         if (type != Object.class) {
             before(type.getSuperclass(), instance);
@@ -51,7 +51,7 @@ final class TestRun implements LongFunction<@Nullable String> {
         }
     }
 
-    /** Runs the {@code AfterEach} methods, those of superclasses last. */
+    /** Runs the {@code AfterEach} methods. The methods of superclasses run last. */
     private static void after(Class<?> type, Object instance) throws ReflectiveOperationException {
         if (type != Object.class) {
             all(AfterEach.class, type, instance);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs a workload with timers and sessions. {@link ObservedMachine} and {@link SessionModel} check that all nodes
- * deliver timers and session ends in the same slots.
+ * Runs a workload with timers and sessions. {@link ObservedMachine} and {@link SessionModel} check that all nodes fire
+ * timers and end sessions in the same slots.
  */
 class TimersTest {
 

@@ -69,7 +69,7 @@ class ExplorerTest {
         assertFinishedAndSafe(changing(1, 2, 1, 0, List.of(1, 2), List.of(2, 3)), 10_000);
     }
 
-    /** Explores only some states. {@code bin/nightly} explores all of them. */
+    /** Explores only some states. {@code bin/nightly} explores all states. */
     @Test
     void replacing_one_of_two_members_with_two_slots_in_flight_is_safe() {
         Result result = new Explorer(changing(2, 3, 2, 0, List.of(1, 2), List.of(2, 3)), ModelFault.NONE)

@@ -10,9 +10,15 @@ import dev.multipaxos.core.Quorums;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Bugs that are injected between the components of a node, each with the check that must detect it. */
+/**
+ * Deliberate bugs that are injected between the components of a node. Each constant specifies the check that must
+ * detect the bug.
+ */
 enum PlantedBug {
-    /** A record is reported to the driver as durable as soon as it is appended. */
+    /**
+     * A journal record is reported as durable as soon as it is appended. The report goes to the driver, which holds
+     * back messages until their records are durable.
+     */
     ANSWER_BEFORE_DURABLE("durable before said", 2, new ModelFault() {
         @Override
         public boolean answersBeforeDurable() {
@@ -21,7 +27,7 @@ enum PlantedBug {
     }),
     /** A promise omits the acceptor's votes. */
     PROMISE_WITHOUT_VOTES("agreement", 16, promises(promise -> with(promise, List.of()))),
-    /** Of two votes in one slot, the candidate selects the one with the lower ballot. */
+    /** If the promises report two votes for one slot, the candidate selects the vote with the lower ballot. */
     LOWEST_BALLOT_WINS(
             "agreement",
             22,
@@ -35,7 +41,7 @@ enum PlantedBug {
             return node == 1 ? new Configuration(new Quorums(3, 3, 1), 1, 2, 3) : configuration;
         }
     }),
-    /** A restarted node forgets its promise, except for the ballots of its votes. */
+    /** A restarted node forgets its promise, and uses the highest ballot among its votes as the promised ballot. */
     PROMISE_FORGOTTEN(
             "promises never decrease",
             6,
@@ -46,7 +52,7 @@ enum PlantedBug {
                     disk.entries()))),
     /** A restarted node forgets its votes. */
     VOTES_FORGOTTEN("agreement", 18, starts(disk -> new Durable(disk.promised(), disk.base(), disk.base(), List.of()))),
-    /** A watermark covers a slot that no quorum has voted for. */
+    /** A leader's {@code chosenUpTo} (its commit index) covers a slot that no quorum has voted for. */
     WATERMARK_TOO_HIGH("chosen before executed", 10, new ModelFault() {
         @Override
         public Message arrives(int from, int to, Message message) {
@@ -72,7 +78,7 @@ enum PlantedBug {
         return check;
     }
 
-    /** {@return the maximum length of the shortest trace that reveals the bug} */
+    /** {@return the maximum number of steps that the explorer may need to reveal the bug} */
     int stepsMax() {
         return stepsMax;
     }

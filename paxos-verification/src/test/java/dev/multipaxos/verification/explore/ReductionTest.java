@@ -18,9 +18,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Checks that the cluster reaches the same combinations of promises, votes and chosen values with and without the state
- * reduction, up to renaming of the ballots and of the two proposers. After the last campaign, votes below a promise are
- * not compared, because the reduction assumes that they no longer matter.
+ * Explores a cluster with and without the explorer's state reduction, and checks that both runs reach the same
+ * combinations of promises, votes and chosen values. Two combinations count as equal if they differ only in the names
+ * of the ballots and of the two proposers. Once the last election has started, a vote at a ballot below the node's
+ * promised ballot is not compared, because the reduction assumes that such votes no longer matter.
  */
 class ReductionTest {
 
@@ -51,7 +52,10 @@ class ReductionTest {
         return seen;
     }
 
-    /** {@return the canonical name of a state: the lower of its names with and without swapping the proposers} */
+    /**
+     * {@return the canonical name of a state; the state is named once as it is and once with the two proposers swapped,
+     * and the name that sorts first is canonical}
+     */
     private static String name(Bounds bounds, List<Local> nodes, int[] campaigned) {
         List<Integer> order =
                 IntStream.rangeClosed(1, bounds.acceptors()).boxed().toList();
@@ -83,7 +87,10 @@ class ReductionTest {
         return name.toString();
     }
 
-    /** Names each ballot by its rank and by the node that campaigned with it. */
+    /**
+     * Builds a name for each ballot from two parts: the ballot's rank among the ballots used, and the node that started
+     * an election with that ballot.
+     */
     private static Map<String, String> names(int[] campaigned, List<Integer> order) {
         Map<String, String> names = new TreeMap<>();
         int rank = 0;
@@ -124,7 +131,7 @@ class ReductionTest {
         return null;
     }
 
-    /** Names a value. Each value contains the ballot at which it was first proposed. */
+    /** Returns a name for a value. Each value contains the ballot at which it was first proposed. */
     private static String name(Value value, Map<String, String> names) {
         if (!(value instanceof Value.Batch batch)) {
             return "no-op";

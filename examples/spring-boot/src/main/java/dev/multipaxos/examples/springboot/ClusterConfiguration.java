@@ -24,7 +24,8 @@ import org.springframework.context.annotation.Configuration;
 class ClusterConfiguration {
 
     /**
-     * Starts the node with the application. Spring closes it on shutdown, like any bean with a {@code close} method.
+     * Starts the node when the application starts. Spring closes the node on shutdown, as it closes any bean with a
+     * {@code close} method.
      */
     @Bean
     PaxosNode<Change, String> node(
@@ -41,8 +42,9 @@ class ClusterConfiguration {
     }
 
     /**
-     * Delays readiness until the member has caught up, since Spring marks the application ready only after its runners
-     * finish. The first start of a cluster waits for all members.
+     * Delays readiness until the member has caught up. This works because Spring marks the application as ready only
+     * after all application runners have finished. When a cluster starts for the first time, the wait lasts until all
+     * members have started.
      */
     @Bean
     ApplicationRunner caughtUp(PaxosNode<Change, String> node) {

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Checks that the Kubernetes manifest in {@code docs/guide/containers.md} parses and that its parts refer to each other
- * correctly. The test is in this module because Spring Boot provides the YAML parser.
+ * Checks that the Kubernetes manifest in {@code docs/guide/containers.md} can be parsed and that its parts refer to
+ * each other correctly. The test is in this module because Spring Boot provides the YAML parser.
  */
 class ManifestIT {
     private static final Path PAGE = Path.of("..", "..", "docs", "guide", "containers.md");

@@ -42,7 +42,8 @@ public final class Demo implements Callable<Integer> {
     private static final Duration WRITE_DEADLINE = Duration.ofSeconds(30);
     private static final long POLL_MILLIS = 20;
     /**
-     * The maximum number of extra writes. The clients keep writing until the new server has replaced the killed one.
+     * The maximum number of writes in addition to {@code --writes}. Extra writes may be needed because the clients keep
+     * writing until the new server has replaced the killed server.
      */
     private static final int MORE_WRITES_MAX = 5_000_000;
 

@@ -11,7 +11,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 
 /**
- * Three server processes on this machine, each with its own directory, and a spare server that can replace one of them.
+ * Runs three server processes on this machine, each with its own directory. A fourth, spare server can replace one of
+ * the three.
  */
 final class DemoCluster implements AutoCloseable {
     static final int SERVERS = 3;
@@ -58,7 +59,7 @@ final class DemoCluster implements AutoCloseable {
         return addresses;
     }
 
-    /** Returns the address of each server's live page, including the spare's. */
+    /** Returns the address of each server's live page, including the page of the spare server. */
     String[] pages() {
         return pages.values().toArray(String[]::new);
     }
@@ -84,7 +85,10 @@ final class DemoCluster implements AutoCloseable {
         processes.remove(id);
     }
 
-    /** Starts the spare server with an empty directory, to join the others, and returns its id. */
+    /**
+     * Starts the spare server with an empty directory, so that it joins the other servers. Returns the spare server's
+     * id.
+     */
     int startNew() {
         ServerProcess process = describe(
                 NEW,

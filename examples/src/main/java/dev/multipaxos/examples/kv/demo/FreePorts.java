@@ -12,11 +12,11 @@ public final class FreePorts {
     private FreePorts() {}
 
     /**
-     * Finds ports that are free on all addresses of this machine. Each stays bound until all are found, so they are
-     * distinct.
+     * Finds ports that are free on all addresses of this machine. Each port stays bound until all ports have been
+     * found, so the ports are distinct.
      *
      * @param count the number of ports
-     * @return the ports; another process may take one before it is used
+     * @return the ports; another process may take one of these ports before the caller uses it
      */
     public static List<Integer> find(int count) {
         List<ServerSocket> held = new ArrayList<>();

@@ -18,9 +18,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs several clients, each on its own thread, that propose the writes of a {@link Workload} with many outstanding. A
- * write that definitely had no effect is retried. A write that may have been applied is recorded as unknown and is not
- * retried.
+ * Runs several clients that propose the writes of a {@link Workload}. Each client has its own thread and keeps many
+ * writes outstanding. A write that definitely had no effect is retried. A write that may have been applied is recorded
+ * as unknown and is not retried.
  */
 public final class Load implements AutoCloseable {
     private static final long PAUSE_NANOS = 1_000_000;
@@ -80,7 +80,7 @@ public final class Load implements AutoCloseable {
         return threads.stream().noneMatch(Thread::isAlive);
     }
 
-    /** {@return the number of writes that have been started, which form a prefix of the workload} */
+    /** {@return the number of writes that have been started; these are always the first writes of the workload} */
     public int begun() {
         return Math.min(next.get(), workload.size());
     }
@@ -117,7 +117,9 @@ public final class Load implements AutoCloseable {
         if (stopped) {
             return null;
         }
-        open.incrementAndGet(); // Count the write before dequeuing it, or another client could exit early.
+        // Count the write as outstanding before dequeuing it. Otherwise another client could see no remaining work and
+        // exit early.
+        open.incrementAndGet();
         Integer index = again.poll();
         if (index == null && next.get() < workload.size()) {
             int fresh = next.getAndIncrement();

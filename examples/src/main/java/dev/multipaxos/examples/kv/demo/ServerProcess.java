@@ -13,8 +13,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A child JVM that uses this process's class path and can be killed and restarted. Its output is appended to a file.
- * Its standard input is closed when this process exits, so the child can exit too. Used by one thread at a time.
+ * A child JVM that uses this process's class path and can be killed and restarted. The child's output is appended to a
+ * file. The child's standard input is closed when this process exits, so the child can detect the exit and stop too.
+ * Used by one thread at a time.
  */
 public final class ServerProcess implements AutoCloseable {
     private static final long END_SECONDS_MAX = 30;
@@ -51,7 +52,8 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /**
-     * Starts the process through a wrapper program that execs it, unless the process is already running.
+     * Starts the process through a wrapper program, which must exec the Java command. Has no effect if the process is
+     * already running.
      *
      * @param wrapper the wrapper program and its arguments, to which the Java command is appended
      */
@@ -91,8 +93,8 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /**
-     * Closes the process's standard input so that it exits, and kills it after a timeout. Has no effect if the process
-     * is not running.
+     * Closes the process's standard input so that the process exits. Kills the process if it is still running after a
+     * timeout. Has no effect if the process is not running.
      */
     @Override
     public void close() {

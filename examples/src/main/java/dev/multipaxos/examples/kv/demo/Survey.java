@@ -21,8 +21,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.IntPredicate;
 
 /**
- * Queries each server's local state, which may be stale, instead of the leader's. Thread-safe. All methods except
- * {@link #close} block until the servers respond.
+ * Queries the local state of each server, instead of the state of the leader. The results may therefore be stale.
+ * Thread-safe. All methods except {@link #close} block until the servers respond.
  */
 public final class Survey implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -43,7 +43,7 @@ public final class Survey implements AutoCloseable {
      * Creates a survey of the given servers.
      *
      * @param servers the address of each server, by node id
-     * @param isRunning tests whether a server is running, to avoid waiting for a dead one
+     * @param isRunning tests whether a server is running, so that the survey does not wait for a dead server
      */
     public Survey(Map<Integer, String> servers, IntPredicate isRunning) {
         this.servers = new TreeMap<>(servers);
@@ -143,7 +143,9 @@ public final class Survey implements AutoCloseable {
             KvAnswer answer = future.join();
             if (answer instanceof KvAnswer.ServerStatus status
                     && status.member().node() != node) {
-                forget(node); // The client was redirected to the leader. A new client starts at the intended server.
+                // The client was redirected to the leader. Discard the client, so that the next query creates a new
+                // client for the intended server.
+                forget(node);
                 return Optional.empty();
             }
             return Optional.of(answer);

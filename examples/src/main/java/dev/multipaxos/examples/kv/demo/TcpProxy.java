@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A TCP proxy that can simulate a network partition. While it is cut, it silently holds back all traffic. When it is
- * healed, it closes the existing connections and forwards new ones.
+ * A TCP proxy that can simulate a network partition. After {@link #cut}, the proxy silently holds back all traffic.
+ * After {@link #heal}, the proxy closes the existing connections and forwards new connections.
  */
 public final class TcpProxy implements AutoCloseable {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -98,7 +98,7 @@ public final class TcpProxy implements AutoCloseable {
                 awaitPassage();
                 out.write(buffer, 0, count);
             }
-            awaitPassage(); // A cut also holds back the end of the stream.
+            awaitPassage(); // During a partition, the end of the stream is held back too.
         } catch (IOException | InterruptedException e) {
             // One side has disconnected, or the proxy is closed. In either case, close both sockets.
         }

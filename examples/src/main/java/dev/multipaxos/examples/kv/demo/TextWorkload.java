@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A workload from real text. It alternates four puts, each of one line under the key {@code round/file:line}, with one
- * append of a unique word to a shared list. At the end of the text, it starts over with the next round.
+ * A workload that is built from real text. It repeats a cycle of four puts and one append. Each put stores one line of
+ * the text under the key {@code round/file:line}. Each append adds a unique word to a shared list. At the end of the
+ * text, the workload starts over with the next round number.
  */
 final class TextWorkload implements Workload {
     private static final Set<String> ENDINGS =

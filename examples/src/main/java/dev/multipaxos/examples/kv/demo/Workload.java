@@ -3,8 +3,8 @@ package dev.multipaxos.examples.kv.demo;
 import dev.multipaxos.examples.kv.KvCommand;
 
 /**
- * A sequence of numbered writes whose effects can be distinguished afterwards. Each is either a put to a unique key or
- * an append of a unique word that ends with a space. Implementations must be thread-safe.
+ * A sequence of numbered writes whose effects can be distinguished afterwards. Each write is either a put to a unique
+ * key or an append of a unique word that ends with a space. Implementations must be thread-safe.
  */
 public interface Workload {
 

@@ -1,4 +1,7 @@
-/** A failover demo of the key-value store. It loads three server processes, kills the leader and verifies the data. */
+/**
+ * A failover demo of the key-value store. It puts three server processes under load, kills the leader and verifies the
+ * data.
+ */
 @NullMarked
 package dev.multipaxos.examples.kv.demo;
 

@@ -31,9 +31,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs clients that read, write and compare-and-set a few keys, each with one request at a time. Their history is
- * checked for linearizability in rounds. Each round uses its own keys, so that a run of several hours fits into memory.
- * Used by one thread.
+ * Runs clients that read, write and compare-and-set a few keys (the registers). Each client makes one request at a
+ * time. The history of the requests is divided into rounds and checked for linearizability. Each round uses its own
+ * keys, so its history can be checked and discarded separately, and a run of several hours fits into memory. Used by
+ * one thread.
  */
 final class Registers implements AutoCloseable {
     /** The prefix of all register keys. */
@@ -43,7 +44,10 @@ final class Registers implements AutoCloseable {
     private static final int KEYS = 5;
     private static final Duration DEADLINE = Duration.ofSeconds(4);
     private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** The number of rounds that stay unchecked. Every request of an older round has completed or never will. */
+    /**
+     * The number of recent rounds that are not checked yet. In any older round, each request either has completed or
+     * will never complete.
+     */
     private static final int ROUNDS_OPEN = 3;
 
     private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(8);
@@ -180,7 +184,10 @@ final class Registers implements AutoCloseable {
 
     // ---- the check ----
 
-    /** Starts a new round when it is due, and checks the oldest round once it is complete. */
+    /**
+     * Starts a new round when that round is due. Checks the oldest round once more than {@link #ROUNDS_OPEN} rounds are
+     * unchecked.
+     */
     void step() {
         Throwable cause = failure.get();
         if (cause != null) {

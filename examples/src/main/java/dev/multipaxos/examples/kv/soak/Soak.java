@@ -39,8 +39,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Repeatedly changes the membership under load while servers are killed, frozen and partitioned, and checks the results
- * that the clients observed.
+ * Repeatedly changes the membership under load while servers are killed, frozen and partitioned. The results that the
+ * clients observed are checked for correctness.
  */
 @Command(
         name = "soak",
@@ -85,7 +85,10 @@ public final class Soak implements Callable<Integer> {
     private final Set<Integer> members = new TreeSet<>();
     /** The servers that have been started but are not members yet. */
     private final Set<Integer> joining = new TreeSet<>();
-    /** The servers that are being removed. They may learn of their removal, and exit, before this process does. */
+    /**
+     * The servers that are being removed. Such a server may learn of its removal and exit before this process learns
+     * that the removal is complete.
+     */
     private final Set<Integer> leaving = new TreeSet<>();
 
     private PrintWriter out;
@@ -167,7 +170,10 @@ public final class Soak implements Callable<Integer> {
         runUntilPhase(PHASES);
     }
 
-    /** Injects faults until the given number of phases has elapsed. */
+    /**
+     * Injects faults until the given number of phases has elapsed. The duration of the run is divided into {@link
+     * #PHASES} equal phases.
+     */
     private void runUntilPhase(int phases) throws InterruptedException {
         long end = begunNanos + TimeUnit.SECONDS.toNanos(seconds) * phases / PHASES;
         while (System.nanoTime() - end < 0) {
@@ -180,7 +186,8 @@ public final class Soak implements Callable<Integer> {
         soakFaults.step(members);
         registers.step();
         for (int id : joining) {
-            cluster.server(id).start(); // It may have exited because no seed responded.
+            // The joining server may have exited because none of the servers in its --join list responded.
+            cluster.server(id).start();
         }
         for (int id : members) {
             if (!cluster.isRunning(id) && !soakFaults.hasKilled(id) && !leaving.contains(id)) {
@@ -211,8 +218,8 @@ public final class Soak implements Callable<Integer> {
     }
 
     /**
-     * Removes two members. One is partitioned and therefore does not learn of its removal. The other is the leader, if
-     * a leader is known.
+     * Removes two members. The first member is partitioned from the others, so it does not learn of its removal until
+     * the partition ends. The second member is the leader, if a leader is known.
      */
     private void removeTwo() throws InterruptedException {
         List<Integer> all = new ArrayList<>(members);
@@ -238,7 +245,9 @@ public final class Soak implements Callable<Integer> {
         }
     }
 
-    /** Requests a change, and retries it after each failure or timeout until it is settled. */
+    /**
+     * Requests a membership change, and retries the request after each failure or timeout until the change is complete.
+     */
     private void change(Set<Integer> removed, Set<Integer> added) throws InterruptedException {
         long begun = System.nanoTime();
         Set<Integer> wanted = new TreeSet<>(members);

@@ -24,9 +24,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Server processes that reach each other through proxies, which can be cut. Each server has a hosts file that resolves
- * the other servers' names to these proxies. Clients in this process connect directly, even to a partitioned server.
- * Used by one thread, except for {@link #close}.
+ * Runs server processes that reach each other through proxies. A proxy can block its traffic to simulate a partition.
+ * Each server has a hosts file that resolves the other servers' names to these proxies. Clients in this process connect
+ * directly, even to a partitioned server. Used by one thread, except for {@link #close}.
  */
 final class SoakCluster implements AutoCloseable {
     private static final List<String> JAVA_OPTIONS =
@@ -93,7 +93,10 @@ final class SoakCluster implements AutoCloseable {
         return ports.get(server - 1);
     }
 
-    /** Returns a server's address. Clients resolve it to the server itself, and other servers to a proxy. */
+    /**
+     * Returns a server's address. For clients, the address resolves to the server itself. For other servers, it
+     * resolves to a proxy.
+     */
     String address(int server) {
         return name(server) + ":" + port(server);
     }
@@ -113,7 +116,7 @@ final class SoakCluster implements AutoCloseable {
         }
     }
 
-    /** Starts a server with an empty directory, to join the given members. */
+    /** Starts a server with an empty directory. The server joins the cluster through the given members. */
     void join(int id, Collection<Integer> members) {
         String seeds = members.stream().map(this::address).collect(Collectors.joining(","));
         start(id, List.of("--join", seeds, "--address", address(id)));

@@ -15,8 +15,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Injects random faults: it kills and restarts a server, freezes one, or partitions one from the others. Occasionally
- * it kills all servers at once. Apart from that, it always leaves a majority healthy. Used by one thread.
+ * Injects random faults. A fault kills and later restarts a server, freezes a server, or partitions a server from the
+ * others. Occasionally all servers are killed at once. Except in that case, the faults always leave a majority of the
+ * members healthy. Used by one thread.
  */
 final class SoakFaults {
     private static final long PAUSE_MILLIS_MAX = 3_000;

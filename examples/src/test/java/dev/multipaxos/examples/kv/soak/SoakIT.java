@@ -26,7 +26,7 @@ class SoakIT {
         Path output = Files.createTempFile(directory, "soak-", ".log");
         List<String> program = List.of(
                 Kv.class.getName(), "soak", "--seconds", Integer.toString(SECONDS), "--dir", directory.toString());
-        // The soak test needs a separate process, because it defines its own host names for this machine.
+        // The soak test needs a separate process, because it sets its own hosts file for the whole JVM.
         try (ServerProcess soak = new ServerProcess(List.of("-Xmx512m"), program, directory, output)) {
             soak.start();
             await("the soak test exits").atMost(TIMEOUT.plusSeconds(SECONDS)).until(() -> !soak.isAlive());
