@@ -38,7 +38,6 @@
     <module>paxos-ranges</module>
     <module>paxos-testkit</module>
     <module>test-fixtures</module>
-    <!-- This module takes longest, so it starts before the others that are ready. -->
     <module>paxos-verification</module>
     <module>integrations/paxos-micrometer</module>
     <module>paxos-live</module>

@@ -1,5 +1,6 @@
 /** Publishes a node's metrics to Micrometer: {@link dev.multipaxos.micrometer.PaxosMetrics}. */
-@SuppressWarnings("requires-transitive-automatic") // Micrometer has no module descriptor, but its name is stable.
+// Micrometer has no module descriptor, but its module name is stable.
+@SuppressWarnings("requires-transitive-automatic")
 module dev.multipaxos.micrometer {
     requires static transitive org.jspecify;
     requires transitive dev.multipaxos;

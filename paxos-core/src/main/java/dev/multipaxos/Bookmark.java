@@ -4,16 +4,17 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Provides read-your-writes and monotonic reads by recording the highest slot whose effects a user has observed. Pass
- * the same bookmark to all of a user's commands and reads. The user then sees their own writes and never an older state
- * than before, whichever member responds:
+ * the same bookmark to all of a user's commands and reads. The user then always sees their own writes, and never sees a
+ * state that is older than a state they have already seen. This holds for reads on any member:
  * <pre>{@code
  * Bookmark seen = new Bookmark();
  * node.propose(command, seen).join();
  * reader.read(Freshness.after(seen), Counter::value); // on any member
  * }</pre>
  *
- * <p>If the user's next request may reach another process, send {@link #slot} with it, for example in a cookie, and
- * recreate the bookmark there with {@link #at}. A bookmark is only valid in the cluster that it came from.
+ * <p>If the user's next request may reach another process, send {@link #slot} along with that request, for example in a
+ * cookie. In the other process, recreate the bookmark with {@link #at}. A bookmark is only valid in the cluster that it
+ * came from.
  *
  * <p>This class is thread-safe.
  */
@@ -51,11 +52,12 @@ public final class Bookmark {
     }
 
     /**
-     * Advances the bookmark to a slot. Responses do this automatically.
+     * Advances the bookmark to a slot. The library does this automatically when a request that uses the bookmark
+     * receives its response.
      *
      * @param seen the observed slot, which is ignored unless it is greater than {@link #slot}. {@link Long#MAX_VALUE}
-     *     means that the slot is unknown, as after a response from a member that runs an earlier version of the
-     *     library. All later reads with this bookmark are then linearizable
+     *     means that the slot is unknown. This happens when the response comes from a member that runs an earlier
+     *     version of the library. All later reads with this bookmark are then linearizable
      */
     public void raise(long seen) {
         slot.accumulateAndGet(seen, Math::max);

@@ -18,7 +18,7 @@ public interface Codec<T> {
      * Encodes a value.
      *
      * @param value the value
-     * @return the encoded bytes, whose array must not be modified afterwards
+     * @return the encoded bytes; their backing array must not be modified afterwards
      */
     Bytes encode(T value);
 
@@ -26,18 +26,18 @@ public interface Codec<T> {
      * Encodes a null result, which {@link StateMachine#apply} and {@link StateMachine#query} may return. A codec whose
      * {@link #encode} accepts null does not need to override this method.
      *
-     * @return bytes that {@link #decode} decodes to null; or null (the default), in which case {@link #encode} is
-     *     called
+     * @return bytes that {@link #decode} decodes to null. The default implementation returns null, which makes the
+     *     library call {@link #encode} instead
      */
     default @Nullable Bytes encodeNull() {
         return null;
     }
 
     /**
-     * Decodes a value. This method must accept the encodings of all other members, including those that run older
-     * versions of the application. It must throw on invalid input and have no side effects. A member decodes each
-     * command that it receives before admitting it to the log, because a chosen (committed) command that cannot be
-     * decoded stops every member.
+     * Decodes a value. This method must accept the bytes that any other member encodes, even if that member runs an
+     * older version of the application. It must throw on invalid input and must have no side effects. If a chosen
+     * (committed) command cannot be decoded, every member stops. To prevent this, a member decodes each command that it
+     * receives before the command enters the log.
      *
      * @param bytes the output of {@link #encode}
      * @return the value
@@ -122,8 +122,8 @@ public interface Codec<T> {
     }
 
     /**
-     * {@return a codec that passes bytes through unchanged} It cannot encode null, so a caller whose result is null
-     * receives an error.
+     * {@return a codec that passes bytes through unchanged} This codec cannot encode null. If the state machine returns
+     * a null result, the caller receives an error.
      */
     static Codec<Bytes> bytes() {
         return new Codec<>() {

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Derives a node's health, with its problems and advice for the operator, from its status. */
+/**
+ * Derives a node's health from the node's status. The health consists of the current problems and advice for the
+ * operator.
+ */
 final class Diagnosis {
 
     /** A write that lasts this long counts as stalled. A disk that is merely busy completes writes sooner. */
@@ -22,10 +25,13 @@ final class Diagnosis {
     /** A command that runs this long counts as stalled, because the apply thread must never block. */
     private static final Duration EXECUTION_MAX = Duration.ofSeconds(5);
 
-    /** The maximum lag of a healthy node, in slots. It exceeds the number of slots in flight in normal operation. */
+    /**
+     * The maximum lag of a healthy node, in slots. This limit is higher than the number of slots that are in flight
+     * during normal operation.
+     */
     static final long LAG_MAX = 10_000;
 
-    /** The percentage of the limit on pending requests or on memory at which a node counts as busy. */
+    /** A node counts as busy when its pending requests or its memory use reach this percentage of their limit. */
     private static final int BUSY_PERCENT = 90;
 
     private final NodeStatus status;
@@ -140,8 +146,8 @@ final class Diagnosis {
     }
 
     /**
-     * Returns advice for the stage that holds most of the backlog. Slots that only wait for the disk have already been
-     * passed to the state machine.
+     * Returns advice for the cause of most of the lag, which is the state machine, the disk or the catch-up from other
+     * members. A slot that is waiting only for the disk has already been passed to the state machine.
      */
     private String cause(long lag) {
         NodeStatus.Log log = status.log();

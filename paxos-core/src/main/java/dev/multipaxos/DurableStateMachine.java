@@ -8,19 +8,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that keeps its state in its own transactional store, such as a database. On startup it resumes from
- * the store instead of a snapshot. Its data is never wiped, except by {@link #install}.
+ * A state machine that keeps its state in its own transactional store, such as a database. On startup, the state
+ * machine resumes from the store instead of a snapshot. The store's data is never wiped, except by {@link #install}.
  *
- * <p><b>Contract.</b> The changes made by {@link #apply}, {@link #onTimer} and {@link #sessionEnded} must be stored in
- * one transaction with the slot and the entries passed to {@link #executed}, so that a restart sees all three or none.
+ * <p><b>Contract.</b> One transaction must store three things together: the slot number that is passed to {@link
+ * #executed}, the entries that are passed with that number, and the changes that {@link #apply}, {@link #onTimer} and
+ * {@link #sessionEnded} made for the slot. After a restart, the store must contain either all three or none of them.
  * Every command then takes effect exactly once, regardless of crashes. Several slots may share a transaction, and a
- * transaction need not be durable immediately. After a crash, the store must hold the state after some slot that is at
- * least {@link #durableSlot}, and the node applies the later slots again.
+ * transaction need not be durable immediately. After a crash, the store must hold the state as of {@link #durableSlot}
+ * or of a later slot. The node then applies the remaining slots again.
  *
- * <p>The library stores its sessions as entries: opaque keys of at most 17 bytes with values, which the store must
- * return at the next startup. Each slot comes with only the entries that it changed. One entry binds the store to the
- * node's data directory, and the node refuses to start with a store that belongs to another directory. The entries
- * differ between members, so {@link #digest} must not cover them.
+ * <p>The library keeps its client sessions in the store, in the form of entries. An entry consists of an opaque key of
+ * at most 17 bytes and a value. The store must return all entries at the next startup. For each slot, {@link #executed}
+ * receives only the entries that the slot changed. One special entry ties the store to the node's data directory, and
+ * the node refuses to start with a store that belongs to another directory. The entries differ between members, so
+ * {@link #digest} must not cover them.
  *
  * <p>All methods run on the node's apply thread or, before that thread exists, on the thread that starts the node.
  *
@@ -41,30 +43,32 @@ public interface DurableStateMachine<C, R> extends StateMachine<C, R> {
     long LOST = -1;
 
     /**
-     * The result of {@link #open} if the store holds data from before it was replicated, and no slot yet. The data
-     * becomes the initial state of a new cluster. The node must bootstrap that cluster alone, on an empty data
-     * directory; members that are added later receive the data as a snapshot.
+     * The result of {@link #open} if the store holds data that was written before replication began, and has not stored
+     * any slot yet. The data becomes the initial state of a new cluster. The node must bootstrap that cluster as its
+     * only initial member, on an empty data directory. Members that are added later receive the data as a snapshot.
      */
     long EXISTING_DATA = -2;
 
     /**
-     * Opens the store. The node calls this method once per run, before any other. The store's contents must be durable
-     * when it returns, and {@link #durableSlot} must reflect that, because the node may record in its log that it no
-     * longer needs earlier slots.
+     * Opens the store. The node calls this method once per run, before any other method. When this method returns, the
+     * store's contents must be durable, and {@link #durableSlot} must report them as durable. This is required because
+     * the node may then record in its log that the earlier slots are no longer needed.
      *
      * @param entries receives all of the library's entries in the store, in any order
-     * @return the last slot in the store; 0 if the store is new; {@link #LOST} if it is empty but may have lost its
-     *     data, in which case the node fetches the state that its log lacks from other members and passes it to {@link
-     *     #install}; or {@link #EXISTING_DATA} if it holds data that did not come from a log
+     * @return the last slot in the store, or 0 if the store is new. The result is {@link #EXISTING_DATA} if the store
+     *     holds data that did not come from a log. The result is {@link #LOST} if the store is empty but may have lost
+     *     its data. In that case, any state that the node's own log cannot supply is fetched from other members and
+     *     passed to {@link #install}
      * @throws IOException if the store cannot be read; the node then does not start
      */
     long open(Consumer<Entry> entries) throws IOException;
 
     /**
-     * Completes a slot by storing, in one transaction, the changes that {@link #apply} made since the previous slot,
-     * the slot number and the given entries. This method must not throw: an exception stops the node.
+     * Completes a slot. This method must store the following in one transaction: the slot number, the given entries,
+     * and the changes that {@link #apply} has made since the previous slot. This method must not throw: an exception
+     * stops the node.
      *
-     * @param slot the slot, one greater than the previous one; it may have changed nothing
+     * @param slot the slot number, which is one greater than in the previous call; the slot may have made no changes
      * @param changed the library's entries that the slot changed
      */
     void executed(long slot, List<Entry> changed);
@@ -79,12 +83,12 @@ public interface DurableStateMachine<C, R> extends StateMachine<C, R> {
      * @param slot the last slot that the snapshot includes
      * @param entries all of the library's entries
      * @param in the data that {@link Snapshot#writeTo} wrote on the other member
-     * @throws IOException if {@code in} fails or is malformed, or the store fails; the node then stops, and restarts
-     *     from the store's previous contents
+     * @throws IOException if {@code in} fails or is malformed, or the store fails; the node then stops, and its next
+     *     start uses the store's previous contents
      */
     void install(long slot, List<Entry> entries, InputStream in) throws IOException;
 
-    /** Never called: see {@link #install}. */
+    /** This method is never called, because a durable state machine receives snapshots through {@link #install}. */
     @Override
     default void restore(InputStream in) {
         throw new UnsupportedOperationException(

@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The accessors that {@link NodeStatus} had before it was split into parts, kept for compatibility. Add new fields to a
- * part, never here.
+ * Deprecated accessors of {@link NodeStatus}, which are kept for compatibility. Each accessor delegates to a part of
+ * the status, such as {@link NodeStatus.Log}. Add new fields to one of those parts, never to this class.
  */
 abstract class FlatNodeStatus {
 

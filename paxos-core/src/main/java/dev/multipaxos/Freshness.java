@@ -40,8 +40,8 @@ public final class Freshness {
     }
 
     /**
-     * Requires a state that includes the bookmark's slot. A member that has not applied that slot yet responds once it
-     * has. The response advances the bookmark.
+     * Requires a state that includes the bookmark's slot. If the member has not applied that slot yet, it delays its
+     * response until it has applied the slot. The response advances the bookmark.
      *
      * @param bookmark the bookmark
      * @return the requirement
@@ -51,12 +51,15 @@ public final class Freshness {
     }
 
     /**
-     * Requires a state that includes every command that was acknowledged, on any member, at least the given time before
-     * the read started. A member with a recent enough confirmation of its state responds locally. Otherwise it requests
-     * one confirmation for all such reads, and only while any are pending. If its state cannot be confirmed, the read
-     * fails at its deadline with an error that reports the age of the state.
+     * Requires a state that is at most {@code age} out of date. The state includes every command that any member
+     * acknowledged at least {@code age} before the read started. To serve such a read, a member needs the leader's
+     * confirmation of how up to date the member's state is. If the last confirmation is recent enough, the member
+     * responds locally. Otherwise the member requests a new confirmation, which all such reads share. The member
+     * requests confirmations only while it is serving such reads. If no confirmation arrives, the read fails at its
+     * deadline with an error that reports the age of the state.
      *
-     * <p>The age is measured on one member's clock, which must not stop. The clock of a suspended machine may stop.
+     * <p>The age is measured on one member's clock, so that clock must not stop. Suspending a machine can stop its
+     * clock and violate this requirement.
      *
      * @param age the maximum staleness
      * @return the requirement

@@ -5,13 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of a group on one host. Later versions may add components.
+ * The status of a group on one host. Later versions of the library may add components to this record.
  *
  * @param name the group's name
  * @param type the name of the group's type
  * @param state the group's state on this host
- * @param hosts the hosts that run the group once any move in progress has completed, in ascending order
- * @param moving whether a move is in progress
+ * @param hosts the ids of the hosts that run the group, in ascending order; if the group is moving between hosts, these
+ *     are the hosts after the move
+ * @param moving whether the group is moving between hosts
  * @param leader the host that leads the group, or 0 if this host knows no leader
  * @param leaderless how long the group has run here without a known leader; zero if a leader is known
  * @param chosenUpTo the last slot of the chosen (committed) prefix on this host
@@ -36,12 +37,16 @@ public record GroupStatus(
 
     /** The state of a group on a host. */
     public enum State {
-        /** The group is waiting to be opened on this host, or is replaying its log. Requests wait. */
+        /**
+         * The group is waiting to be opened on this host, or is replaying its log. Requests to the group wait until it
+         * is open.
+         */
         OPENING,
         /** The group was recently active. */
         AWAKE,
         /**
-         * The group is quiescent: it gets no ticks and sends nothing until a request, a message or a timer wakes it.
+         * The group is quiescent (idle). It receives no periodic clock ticks and sends no messages until a request, a
+         * message or a timer wakes it.
          */
         RESTING,
         /** The group has failed or is leaving this host, or the host has stopped. */

@@ -6,8 +6,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A kind of group that a {@link PaxosHost} can run, defined by its state machine and its codecs. The name is stored in
- * the catalog, so it must not change in later versions of the application. This class is immutable.
+ * A kind of group that a {@link PaxosHost} can run, defined by its state machine and its codecs. The type's name is
+ * stored in the catalog (the replicated list of all groups), so the name must not change in later versions of the
+ * application. This class is immutable.
  *
  * @param <S> the type of the state machine
  * @param <C> the type of commands
@@ -31,9 +32,9 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
          * Creates a state machine.
          *
          * @param group the name of its group
-         * @param store identifies its store on this host. The value is stable across restarts, and changes when the
-         *     group is recreated or returns to this host. {@link HostListener#groupLeft} reports when the store can be
-         *     deleted
+         * @param store identifies the state machine's store on this host. The value is stable across restarts, and
+         *     changes when the group is recreated or moves back to this host. {@link HostListener#groupLeft} reports
+         *     when the store can be deleted
          * @return the state machine
          */
         S make(String group, int store);
@@ -62,8 +63,9 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
      * Creates a type for groups that keep their state in memory.
      *
      * @param name the name of the type
-     * @param factory creates an empty state machine for the named group, like a {@link Factory}. It is also called to
-     *     verify that a snapshot can be restored, so it must have no side effects
+     * @param factory creates an empty state machine for the group with the given name, and is called in the same way as
+     *     a {@link Factory}. The host also calls this function to verify that a snapshot can be restored, so the
+     *     function must have no side effects
      * @param commands the codec for commands
      * @param answers the codec for results
      * @param <S> the type of the state machine
@@ -96,7 +98,10 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
         return new GroupType<>(name, factory, factory, true, commands, answers);
     }
 
-    /** Names are compared exactly, so invisible characters are rejected. */
+    /**
+     * Validates a name. Names are compared exactly, so an invisible character would make two names that look the same
+     * differ. Such characters are therefore rejected.
+     */
     static String checkName(String of, String name) {
         int bytes = Bytes.utf8(Objects.requireNonNull(name, "name")).length();
         if (bytes == 0 || bytes > NAME_BYTES_MAX) {

@@ -10,20 +10,22 @@ public interface HostListener {
      * Called when a group has stopped on this host. The other groups keep running.
      *
      * @param group the group's name
-     * @param cause the exception from its state machine or factory, or the error in its part of the storage
+     * @param cause the exception that the group's state machine or factory threw, or an error in the group's data on
+     *     disk
      */
     default void groupStopped(String group, Throwable cause) {}
 
     /**
-     * Called when this host has known no leader of a group for five seconds.
+     * Called when five seconds have passed during which this host knew no leader for a group.
      *
      * @param group the group's name
      */
     default void groupLeaderless(String group) {}
 
     /**
-     * Called when this host has deleted a group that was removed or moved to another host. A call to the group's state
-     * machine may still be in progress. After a crash, this event may be delivered twice or not at all.
+     * Called when this host has deleted its replica of a group, because the group was removed or has moved to another
+     * host. A call to the group's state machine may still be in progress. After a crash, this event may be delivered
+     * twice or not at all.
      *
      * @param group the group's name
      * @param store the store id that was passed to the group's {@link GroupType.Factory}

@@ -4,58 +4,69 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The resource limits of a node, which bound everything in it that can grow. Change a limit with the {@code with}
- * methods. {@link PaxosNode.Builder#start} validates all of them together.
+ * The resource limits of a node. Every part of the node that can grow is bounded by these limits. Change a limit with
+ * the {@code with} methods. {@link PaxosNode.Builder#start} validates all limits together.
  *
  * <p>{@code alpha}, {@code valueBytes} and {@code frameBytes} are part of the cluster's bootstrap configuration and
- * must be the same on every member. {@code alpha} never changes. To raise the other two, restart each member with the
- * larger values; they take effect once all members have them.
+ * must be the same on every member. {@code alpha} never changes. To raise {@code valueBytes} or {@code frameBytes},
+ * restart each member with the larger value. The larger value takes effect once all members have been restarted with
+ * it.
  *
  * @param alpha the pipeline window: the maximum number of slots that are proposed but not yet chosen (committed). 1 to
- *     65,536, default 1,024. A larger window hides latency, and a smaller one limits how much an election must merge
- * @param ring the number of slots kept in memory. 2 × alpha to 1,048,576, default 2,048. A larger ring helps lagging
- *     members, and each slot costs the memory of its value
+ *     65,536, default 1,024. A larger window hides latency. A smaller window limits the number of slots that a new
+ *     leader must recover during an election
+ * @param ring the number of slots kept in memory. 2 × alpha to 1,048,576, default 2,048. Keeping more slots helps
+ *     lagging members to catch up, but each slot's value occupies memory
  * @param batchBytes the size at which a batch is closed. 1 KiB to 16 MiB, default 64 KiB. Larger batches use fewer
- *     slots under load, but their first command waits longer
- * @param valueBytes the maximum size of an encoded command, in bytes. At most 64 MiB, default 1 MiB. A larger command
- *     delays the commands after it for longer
- * @param frameBytes the maximum size of a frame between nodes or clients, in bytes. 16 KiB to 128 MiB, default 4 MiB.
- *     It must fit the largest command or batch plus 4 KiB. Larger frames require more {@code memoryBytes}
+ *     slots under load, but the first command in each batch waits longer
+ * @param valueBytes the maximum size of an encoded command, in bytes. At most 64 MiB, default 1 MiB. The larger a
+ *     command is, the longer it delays the commands that follow it
+ * @param frameBytes the maximum size of a frame (one network message) that nodes and clients exchange, in bytes. 16 KiB
+ *     to 128 MiB, default 4 MiB. A frame must be large enough for the largest command or batch, plus 4 KiB. Larger
+ *     frames require more {@code memoryBytes}
  * @param pendingCalls the maximum number of pending requests on this node, including those of its clients. Default
- *     65,536. Further requests fail with {@link PaxosException.Overloaded}. A higher limit absorbs longer bursts, whose
- *     last requests wait longer
+ *     65,536. Further requests fail with {@link PaxosException.Overloaded}. A higher limit absorbs longer bursts, but
+ *     the last requests of a burst then wait longer
  * @param memoryBytes the maximum total payload that a node holds, in bytes. At most three quarters of the heap, default
- *     256 MiB (see {@link #defaults}). It is divided among {@link #pendingBytes}, {@link #arrivingBytes}, {@link
- *     #inFlightBytes}, {@link #retainedBytes} and the cached results of sessions. With more, the node absorbs longer
- *     bursts and serves lagging members from memory for longer. With less, it rejects requests and drops frames sooner
+ *     256 MiB (see {@link #defaults}). This memory is divided among {@link #pendingBytes}, {@link #arrivingBytes},
+ *     {@link #inFlightBytes}, {@link #retainedBytes} and the cached results of sessions. With a higher limit, the node
+ *     absorbs longer bursts and serves lagging members from memory for longer. With a lower limit, the node rejects
+ *     requests and drops frames sooner
  */
 public record Limits(
         int alpha, int ring, int batchBytes, int valueBytes, int frameBytes, int pendingCalls, long memoryBytes) {
 
     /**
-     * The maximum distance, in sequence numbers, between a session's newest command and its oldest pending one. It
-     * affects the replicated state and must be the same on every member, so it is not configurable.
+     * The maximum distance, in sequence numbers, between a session's newest command and that session's oldest pending
+     * command. The limit affects the replicated state and must be the same on every member, so it is not configurable.
      */
     public static final int SESSION_WINDOW = 4_096;
 
     /**
-     * The maximum number of sessions in a cluster. Opening another one evicts the session that has been idle longest.
-     * The limit affects the replicated state and must be the same on every member, so it is not configurable.
+     * The maximum number of sessions in a cluster. At this limit, opening another session evicts the session that has
+     * been idle longest. The limit affects the replicated state and must be the same on every member, so it is not
+     * configurable.
      */
     public static final int SESSIONS_MAX = 16_384;
 
     /**
      * The maximum total size of the results that are cached for all sessions, counting 64 bytes of overhead per result.
-     * When it is exceeded, the session with the largest share is evicted, and its client gets {@link
-     * PaxosException.SessionExpired}. The limit affects the replicated state and must be the same on every member, so
-     * it is not configurable.
+     * When this size is exceeded, the session whose cached results take the most space is evicted, and that session's
+     * client gets {@link PaxosException.SessionExpired}. The limit affects the replicated state and must be the same on
+     * every member, so it is not configurable.
      */
     public static final long SESSION_ANSWERS_BYTES_MAX = 32L << 20;
 
-    /** A snapshot that is being written retains the results as of its slot, so they may be in memory twice. */
+    /**
+     * The memory that is reserved for the cached results of sessions. While a snapshot is being written, it retains the
+     * results as they were at the snapshot's slot, so the results may be in memory twice.
+     */
     private static final long ANSWERS_SHARE_BYTES = 2 * SESSION_ANSWERS_BYTES_MAX;
 
-    /** The number of parts into which the memory that remains after the cached results is divided. */
+    /**
+     * After memory has been reserved for the cached results, the remaining memory is divided into this many equal
+     * parts.
+     */
     private static final int PARTS = 7;
 
     /** The space that a frame or a batch needs in addition to its largest command. */
@@ -72,8 +83,9 @@ public record Limits(
     public Limits {}
 
     /**
-     * {@return the default limits} Only {@code memoryBytes} depends on the environment. It is 256 MiB, or half of the
-     * heap if the heap is smaller than 512 MiB, but never less than the largest frame requires (120 MiB).
+     * {@return the default limits} Only {@code memoryBytes} depends on the environment. Its default is 256 MiB, or half
+     * of the heap if the heap is smaller than 512 MiB. The default is never less than 120 MiB, which is the minimum
+     * that the default maximum frame size requires.
      */
     public static Limits defaults() {
         return new Limits(1_024, 2_048, 64 << 10, 1 << 20, 4 << 20, 65_536, MEMORY_BYTES_DEFAULT).inHeap(heapBytes());
@@ -88,13 +100,17 @@ public record Limits(
         return withMemoryBytes(Math.min(MEMORY_BYTES_DEFAULT, Math.max(heapBytes / 2, memoryBytesMin())));
     }
 
-    /** Returns the smallest memory limit at which the largest frame fits into its share; see {@link #problems}. */
+    /**
+     * Returns the smallest memory limit at which the largest frame fits into the share of memory for a client's
+     * incoming frames; see {@link #problems}.
+     */
     private long memoryBytesMin() {
         return ANSWERS_SHARE_BYTES + 2L * PARTS * frameBytes;
     }
 
     /**
-     * Sets the pipeline window, and enlarges the ring to twice the window if it is smaller.
+     * Sets the pipeline window. If {@code ring} is less than twice the new window, {@code ring} is raised to twice the
+     * window.
      *
      * @param alpha the window, in slots
      * @return the modified copy
@@ -135,8 +151,8 @@ public record Limits(
     }
 
     /**
-     * Sets the maximum size of a frame. If the memory limit is still the default for this heap, it is adjusted for the
-     * new size.
+     * Sets the maximum size of a frame. If the memory limit still has its default value for this JVM's heap, that
+     * default is recomputed for the new frame size.
      *
      * @param frameBytes the size, in bytes
      * @return the modified copy
@@ -198,7 +214,7 @@ public record Limits(
     }
 
     /**
-     * Validates the limits, also against the heap size of this process.
+     * Validates the limits. This includes checking that the memory limit fits into the heap of this process.
      *
      * @return one sentence per problem, or an empty list if the limits are valid
      */

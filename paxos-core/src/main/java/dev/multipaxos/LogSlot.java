@@ -4,8 +4,8 @@ import dev.multipaxos.core.Ballot;
 import java.util.List;
 
 /**
- * One node's view of a log slot at one moment, as returned by {@link PaxosNode#lastSlots}. It is intended for status
- * pages and tests that show how values are chosen (committed). Its string form is for human readers.
+ * One node's view of a log slot at one moment, as returned by {@link PaxosNode#lastSlots}. This class is intended for
+ * tests and for status pages that show how values are chosen (committed). The string form is for human readers.
  */
 public final class LogSlot {
 
@@ -61,8 +61,8 @@ public final class LogSlot {
 
     /**
      * {@return the ids of the members whose votes the leader has counted, in ascending order} The leader stops counting
-     * once the value is chosen, so later votes are not included. The list is empty on other members, and for values
-     * that an earlier leader proposed.
+     * once the value is chosen, so later votes are not included. The list is empty if this node is not the leader, or
+     * if an earlier leader proposed the value.
      */
     public List<Integer> voters() {
         return voters;

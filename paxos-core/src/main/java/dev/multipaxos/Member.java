@@ -7,8 +7,8 @@ import java.util.Locale;
  *
  * @param id the node id, which is positive and never reused
  * @param address the {@code host:port} that other members connect to; the name is resolved on every connection attempt
- * @param zone the member's failure domain, such as a site or a rack ({@link Membership#withZones}), or empty if quorums
- *     count individual members. The name is case-insensitive
+ * @param zone the member's failure domain, such as a site or a rack ({@link Membership#withZones}), or an empty string
+ *     if quorums count individual members. The zone name is case-insensitive
  */
 public record Member(int id, String address, String zone) {
 

@@ -43,7 +43,7 @@ record MemberIdentityConfig(
                         .address();
     }
 
-    /** {@return a mutable list of the problems with the membership, the storage and the transport} */
+    /** {@return a mutable list of the problems in the membership, storage and transport settings} */
     List<String> problems(@Nullable DurableStorage storage, @Nullable Transport transport) {
         List<String> problems = new ArrayList<>();
         if (joinConfig != null) {

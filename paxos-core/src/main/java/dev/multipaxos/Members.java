@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * member, and the methods do not block.
  *
  * <p>A node must be running before it can become a member: start it on an empty directory with {@link
- * PaxosNode.Builder#join}. It becomes a member as soon as it has caught up. Requests are relative to the current
- * membership and are applied one at a time, so two operators cannot undo each other's changes. The new membership uses
- * majority quorums unless {@link #withQuorums} specifies others.
+ * PaxosNode.Builder#join}. After a change has requested its addition, the node becomes a member as soon as it has
+ * caught up. A request lists only the nodes to add to or remove from the current membership, and requests are applied
+ * one at a time. Two operators therefore cannot undo each other's changes. The new membership uses majority quorums
+ * unless {@link #withQuorums} specifies other quorum sizes.
  *
  * <p>This class is immutable and thread-safe.
  */
@@ -103,8 +104,8 @@ public final class Members {
     }
 
     /**
-     * Sets the id of the next change, so that it can be retried when its outcome is unknown and still takes effect only
-     * once.
+     * Sets the id of the next change. If the outcome of a change is unknown, the change can be retried with the same
+     * id, and it still takes effect only once.
      *
      * @param id any nonzero number, such as the {@link MembershipChange#id} of the earlier attempt; different changes
      *     must never share an id
@@ -115,8 +116,8 @@ public final class Members {
     }
 
     /**
-     * Sets the quorum sizes that apply after the change instead of majorities. They count zones if the members have
-     * zones; see {@link Membership#withQuorums}.
+     * Sets the quorum sizes that apply after the change. Without this call, both quorums are majorities. If the members
+     * have zones, the sizes count zones; see {@link Membership#withQuorums}.
      *
      * @param phase1 the size of the quorum that elects a leader
      * @param phase2 the size of the quorum that chooses a value; the two sizes must add up to more than the number of
@@ -134,11 +135,13 @@ public final class Members {
 
     /**
      * Sets whether quorums count zones instead of members after the change ({@link Membership#withZones}). By default
-     * the current setting is kept. To count zones, each member must declare its zone: restart it on its existing
-     * directory with {@link PaxosNode.Builder#join} and a {@link Member} that names the zone.
+     * the current setting is kept. Before quorums can count zones, each member must declare its zone. To declare the
+     * zone, restart the member on its existing directory with {@link PaxosNode.Builder#join}, and pass a {@link Member}
+     * that specifies the zone.
      *
      * @param zones whether quorums count zones
-     * @return a copy that requests this setting; its {@link #change} may be called with two empty sets
+     * @return a copy that requests this setting. To change only this setting, call the copy's {@link #change} with two
+     *     empty sets
      */
     public Members withZones(boolean zones) {
         return new Members(carrier, id, phase1, phase2, deadline, zones);
@@ -168,7 +171,7 @@ public final class Members {
      * Removes a member permanently; its id can never be reused. The member may be down.
      *
      * @param node the member's id
-     * @return the change; the member's directory may be deleted once it completes
+     * @return the change; the member's directory may be deleted once the change completes
      */
     public MembershipChange remove(int node) {
         return change(Set.of(node), Set.of());

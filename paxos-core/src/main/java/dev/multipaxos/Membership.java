@@ -13,14 +13,16 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The initial members of a cluster and their quorum sizes. The membership must be the same on every member: nodes that
- * were bootstrapped with different ones reject each other. The comparison ignores case and treats {@code localhost} as
- * {@code 127.0.0.1}. Until any member has voted, a mistake can be corrected by restarting the members with a different
- * list on the same storage. After that, the initial membership never changes.
+ * The initial members of a cluster and their quorum sizes. The initial membership must be the same on every member,
+ * because nodes that were bootstrapped with different memberships reject each other. When nodes compare their
+ * memberships, they ignore case and treat {@code localhost} as {@code 127.0.0.1}. As long as no member has voted, a
+ * mistake can be corrected by restarting the members on the same data directories with a corrected list. After the
+ * first vote, the initial membership never changes.
  *
  * @param members the members, in ascending order of id
- * @param phase1 the number of members (or zones, if they have zones) that elect a leader; 0 for a majority
- * @param phase2 the number of members (or zones) that choose a value; 0 for a majority
+ * @param phase1 the number of members needed to elect a leader, or the number of zones if the members have zones; 0 for
+ *     a majority
+ * @param phase2 the number of members (or zones) needed to choose a value; 0 for a majority
  */
 public record Membership(List<Member> members, int phase1, int phase2) {
 
@@ -77,9 +79,9 @@ public record Membership(List<Member> members, int phase1, int phase2) {
     }
 
     /**
-     * Sets flexible quorums instead of majorities. A larger {@code phase1} allows a smaller {@code phase2}, which every
-     * command waits for, but elections then need more members. If the members have zones, the sizes count zones instead
-     * of members ({@link #withZones}).
+     * Sets flexible quorums instead of majorities. Every command waits for {@code phase2} members. A larger {@code
+     * phase1} allows a smaller {@code phase2}, but elections then need more members. If the members have zones, the
+     * sizes count zones instead of members ({@link #withZones}).
      *
      * @param phase1 the number of members that elect a leader
      * @param phase2 the number of members that choose a value; the two sizes must add up to more than the number of
@@ -91,16 +93,16 @@ public record Membership(List<Member> members, int phase1, int phase2) {
     }
 
     /**
-     * Assigns the members to zones, which are failure domains such as sites or racks. A zone votes when more than half
-     * of its members do, and a majority of the zones forms a quorum, regardless of their sizes. For example, three
-     * zones of three members tolerate the loss of one entire zone and of one member in each of the others. With zones,
-     * {@link #withQuorums} counts zones.
+     * Assigns the members to zones, which are failure domains such as sites or racks. A zone counts as having voted
+     * when more than half of its members have voted. A majority of the zones forms a quorum, regardless of how many
+     * members each zone has. For example, a cluster with three zones of three members each tolerates the loss of one
+     * entire zone plus one member in each of the other two zones. With zones, {@link #withQuorums} counts zones.
      *
      * @param zones one string of the form {@code name=1,2,3} per zone, with the ids of its members. Every member must
      *     be in a zone, and names are case-insensitive. With no arguments, quorums count individual members
      * @return the membership with these zones
-     * @throws PaxosException.InvalidConfiguration if a string is malformed, names an unknown member, or names a member
-     *     that was already assigned; the exception lists all problems
+     * @throws PaxosException.InvalidConfiguration if a string is malformed, or contains the id of an unknown member or
+     *     of a member that was already assigned to a zone; the exception lists all problems
      */
     public Membership withZones(String... zones) {
         Map<Integer, String> zoneOf = new HashMap<>();

@@ -12,7 +12,7 @@ public interface MembershipChange {
         WAITING,
         /** A new node is fetching the data that it lacks. */
         CATCHING_UP,
-        /** The change is in the log, or in flight to it, and can no longer be cancelled. */
+        /** The change has been proposed for the log, or is already in the log, and can no longer be cancelled. */
         PROPOSED,
         /** The new membership is in effect, but the removed members are still needed. */
         GOVERNS,
@@ -25,7 +25,7 @@ public interface MembershipChange {
      *
      * @param stage the current stage
      * @param node the node that the change is waiting for, or 0 if there is none
-     * @param slots the number of slots that this node still lacks while it catches up
+     * @param slots the number of slots that {@code node} still lacks while it catches up
      * @param why a human-readable reason why the change is blocked; may be empty
      */
     record Progress(Stage stage, int node, long slots, String why) {}
@@ -43,8 +43,8 @@ public interface MembershipChange {
 
     /**
      * Cancels the change, unless it has already been proposed. The future fails with {@link PaxosException.NotExecuted}
-     * once the leader confirms the cancellation, or with {@link PaxosException.OutcomeUnknown} if no leader does so
-     * within 5 s. Cancelling a proposed change has no effect.
+     * once the leader confirms the cancellation, or with {@link PaxosException.OutcomeUnknown} if no leader confirms
+     * the cancellation within 5 s. Cancelling a proposed change has no effect.
      */
     void cancel();
 }

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The health of a node, with the cause of each problem and advice, as returned by {@link NodeStatus#health}. Its string
- * form is one human-readable line whose wording may change.
+ * The health of a node, as returned by {@link NodeStatus#health}. It lists the node's problems, each with a cause and
+ * advice. The string form is one human-readable line whose wording may change.
  *
  * <p>Use {@link #isReady} for a readiness probe and {@link #isLive} for a liveness probe. Liveness never depends on
  * other members, because restarting a node whose peers are down would make the outage worse.
@@ -27,27 +27,30 @@ public final class NodeHealth {
         DISK_FULL(true),
         /** A write to the disk has stalled. */
         DISK_HANGS(true),
-        /** The state machine, or a callback on its thread, has stalled. */
+        /** The state machine, or a callback that runs on the state machine's thread, has stalled. */
         STATE_MACHINE_HANGS(true),
-        /** The node has lost a part of its log or its snapshot, and is fetching it from its peers. */
+        /** The node has lost a part of its log or its snapshot, and is fetching the lost data from its peers. */
         REBUILDING(true),
         /** The node is far behind its peers. */
         LAGS(true),
         /** The disk has little free space. */
         DISK_LOW(false),
-        /** The pending requests are close to their limit in number or memory. */
+        /** The number of pending requests, or the node's memory use, is close to its limit. */
         BUSY(false),
         /** A certificate expires within 30 days, and is in the last fifth of its validity period. */
         CERTIFICATE_EXPIRING(false),
         /** A certificate has expired or is not valid yet. Existing connections continue, but new ones fail. */
         CERTIFICATE_INVALID(false),
-        /** The certificate files cannot be loaded. The node uses the ones that it loaded earlier. */
+        /** The certificate files cannot be loaded. The node keeps using the certificates that it loaded earlier. */
         CERTIFICATE_UNREADABLE(false),
-        /** A key that the storage needs is no longer supplied. The node uses its copy in memory. */
+        /**
+         * An encryption key that the stored files need is no longer supplied to the node. The node keeps using the copy
+         * of the key that it holds in memory.
+         */
         KEY_MISSING(false),
-        /** The storage has a key, but some of its files are still in clear text. */
+        /** An encryption key is configured, but some files in the data directory are still in clear text. */
         UNENCRYPTED_FILES(false),
-        /** Some files of the storage still need a key other than the current one. */
+        /** Some files in the data directory still need an encryption key other than the current key. */
         OLD_KEY_IN_USE(false);
 
         private final boolean keepsFromWork;
@@ -57,15 +60,16 @@ public final class NodeHealth {
         }
 
         /**
-         * {@return whether the node cannot serve requests while this problem lasts} Otherwise the problem is a warning.
+         * {@return whether the node cannot serve requests while this problem lasts} If the result is false, the problem
+         * is only a warning.
          */
         public boolean keepsFromWork() {
             return keepsFromWork;
         }
 
         /**
-         * {@return whether the problem concerns certificates or keys, so that {@link SecurityStatus#problems} reports
-         * it}
+         * {@return whether the problem concerns certificates or keys; {@link SecurityStatus#problems} reports such
+         * problems}
          */
         public boolean isAboutSecurity() {
             return preventsRestart()
@@ -156,7 +160,10 @@ public final class NodeHealth {
         return problems.stream().anyMatch(problem -> problem.reason() == reason);
     }
 
-    /** {@return all problems, with those that prevent service first; empty if the node is healthy} */
+    /**
+     * {@return all problems, or an empty list if the node is healthy; problems that keep the node from serving requests
+     * come first}
+     */
     public List<Problem> problems() {
         return problems;
     }

@@ -5,12 +5,12 @@ import java.util.Set;
 
 /**
  * Receives the events of a node. The methods are called in order, one at a time, on a dedicated thread ({@code
- * paxos-ID-listener}). They may block, propose a command and wait for its result, or close the node.
+ * paxos-ID-listener}). The methods may block, propose a command and wait for its result, or close the node.
  *
  * <p>Events are delivered asynchronously: a future may complete, and {@link PaxosNode#status} may show a change, before
- * the listener is notified. While a method is running, up to 1,000 events are queued. Further events are dropped, which
- * is logged, but {@link #stopped} is never dropped. Exceptions that the listener throws are logged and otherwise
- * ignored.
+ * the listener is notified. While a method is running, up to 1,000 events are queued. Further events are dropped, and
+ * the node logs the loss. The {@link #stopped} event is never dropped. Exceptions that the listener throws are logged
+ * and otherwise ignored.
  */
 public interface NodeListener {
 
@@ -36,8 +36,9 @@ public interface NodeListener {
     default void peerDisconnected(int node) {}
 
     /**
-     * Called when every member runs this application version or a later one, and none can be downgraded. Commands that
-     * require the version may be proposed from now on. Also called after startup, unless the version is 0.
+     * Called when every member runs the given application version or a later version, and no member can be downgraded
+     * below the given version any more. Commands that require the version may be proposed from now on. This method is
+     * also called after startup, unless the version is 0.
      *
      * @param version the version, as passed to {@link PaxosNode.Builder#version}
      */
@@ -47,8 +48,8 @@ public interface NodeListener {
      * Called when the membership has changed ({@link Members}).
      *
      * @param members the ids of the members that vote on proposals from now on
-     * @param settled whether the removed members are no longer needed; if false, the method is called again once that
-     *     is the case
+     * @param settled whether the removed members are no longer needed; if false, this method is called again when they
+     *     are no longer needed
      */
     default void membersChanged(Set<Integer> members, boolean settled) {}
 
@@ -70,16 +71,16 @@ public interface NodeListener {
     default void snapshotTaken(long slot, long bytes) {}
 
     /**
-     * Called when this node lagged so far that it fetched another member's snapshot, and has restored its state machine
-     * from it.
+     * Called when this node has restored its state machine from another member's snapshot. A node fetches such a
+     * snapshot when it lags far behind.
      *
      * @param slot the last slot that the snapshot includes
      */
     default void snapshotInstalled(long slot) {}
 
     /**
-     * Called when this node, a witness, has stored another member's snapshot so that it can truncate its log up to that
-     * slot.
+     * Called when this node is a witness and has stored another member's snapshot. The witness stores the snapshot so
+     * that it can truncate its log up to the snapshot's last slot.
      *
      * @param slot the last slot that the snapshot includes
      */
@@ -103,16 +104,16 @@ public interface NodeListener {
      * Called when a snapshot transfer ends.
      *
      * @param transfer the final progress of the transfer
-     * @param whole whether the entire snapshot was sent, or was received and verified. If false, the snapshot is no
-     *     longer needed or another attempt follows
+     * @param whole whether the entire snapshot was sent, or was received and verified. If false, either the snapshot is
+     *     no longer needed or the transfer will be attempted again
      */
     default void snapshotTransferEnded(SnapshotTransfer transfer, boolean whole) {}
 
     /**
-     * Called when the members detect replica divergence: their state machines differ after the same log. Either a
-     * machine has faulty memory or the state machine is not deterministic; see {@code docs/guide/differing-copies.md}.
-     * This node keeps running; a node that stops because of the divergence calls {@link #stopped}. The event is
-     * repeated once an hour while the same members differ.
+     * Called when the members detect replica divergence: their state machines differ although they have applied the
+     * same log. Either a machine has faulty memory or the state machine is not deterministic; see {@code
+     * docs/guide/differing-copies.md}. This event means that this node keeps running. A node that stops because of the
+     * divergence calls {@link #stopped} instead. The event is repeated once an hour while the same members differ.
      *
      * @param what a human-readable description of the affected members and slots, with advice
      */
@@ -131,7 +132,7 @@ public interface NodeListener {
 
     /**
      * Called when the node has stopped permanently because its storage failed, an invariant was violated, or the state
-     * machine threw. This is the last event, and all pending requests have failed. Close the node, and start another
+     * machine threw. This is the last event, and all pending requests have failed. Close the node, and start a new node
      * only after fixing the cause. Calling {@link System#exit} from this method terminates the process even if a
      * shutdown hook closes the node.
      *

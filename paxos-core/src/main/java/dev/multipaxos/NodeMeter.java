@@ -6,10 +6,11 @@ package dev.multipaxos;
  *
  * <p>A meter also receives all {@link NodeListener} events, on the listener thread and before the application's own
  * listener. The methods declared here, in contrast, are called from several threads, up to thousands of times per
- * second. They must record the measurement and return: blocking in one stalls the state machine, like blocking in a
- * callback on a result. Exceptions that they throw are ignored, and the first one is logged.
+ * second. These methods must record the measurement and return immediately. Blocking in one of them stalls the state
+ * machine, just as blocking in a callback on a command's result does. Exceptions that these methods throw are ignored,
+ * and only the first exception is logged.
  *
- * <p>A node without a meter neither reads the clock nor allocates for these measurements.
+ * <p>If a node has no meter, it does not read the clock or allocate memory for these measurements.
  */
 public interface NodeMeter extends NodeListener {
 
@@ -33,7 +34,7 @@ public interface NodeMeter extends NodeListener {
      * Called when a request of any kind by this node's application has failed or was rejected. This method may also run
      * on the application's threads.
      *
-     * @param cause the exception that the caller receives: a {@link PaxosException}, or one that a query threw
+     * @param cause the exception that the caller receives: a {@link PaxosException}, or an exception that a query threw
      */
     default void callFailed(Throwable cause) {}
 
@@ -48,8 +49,8 @@ public interface NodeMeter extends NodeListener {
     default void slotExecuted(long slot, int commands, int bytes, long nanos) {}
 
     /**
-     * Reports an fsync of the journal (write-ahead log) that an operation was waiting for. It is called the next time
-     * that the node applies a slot.
+     * Reports an fsync of the journal (write-ahead log) that an operation was waiting for. This method is not called
+     * immediately after the fsync, but the next time that the node applies a slot.
      *
      * @param nanos the duration of the fsync
      */

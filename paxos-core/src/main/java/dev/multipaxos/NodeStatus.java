@@ -9,13 +9,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of a node at one moment, at most a few ticks old while the node runs. Its string form is one
- * human-readable line.
+ * The status of a node at one moment. While the node runs, the status is out of date by at most a few ticks of the
+ * node's timer. The string form is one human-readable line.
  *
- * <p>{@link PaxosNode#status} returns it, and tests can create one with {@link #builder}. There is no other way to
- * create a status or one of its parts, so later versions can add values without breaking callers.
+ * <p>{@link PaxosNode#status} returns the current status, and tests can create a status with {@link #builder}. Apart
+ * from a deprecated constructor, there is no other way to create a status or one of its parts, such as {@link Log}.
+ * Later versions can therefore add values without breaking callers.
  *
- * <p>Jackson and other libraries that read JavaBeans serialise the flat properties of {@link NodeStatusProperties}.
+ * <p>Jackson and other libraries that read JavaBeans serialise a status as the flat list of properties that {@link
+ * NodeStatusProperties} defines.
  */
 public final class NodeStatus extends NodeStatusProperties {
 
@@ -37,14 +39,14 @@ public final class NodeStatus extends NodeStatusProperties {
         long chosenUpTo();
 
         /**
-         * {@return the last chosen slot that any member has reported to this node} The node's lag is the difference
-         * from {@link #executedSlot}.
+         * {@return the last chosen slot that any member has reported to this node} The node's lag is this value minus
+         * {@link #executedSlot}.
          */
         long knownUpTo();
 
         /**
-         * {@return the last slot that the state machine has applied} A slot counts as soon as this node has returned
-         * the result of one of its commands.
+         * {@return the last slot that the state machine has applied} A slot counts as applied as soon as this node has
+         * returned the result of any command in that slot.
          */
         long executedSlot();
 
@@ -55,20 +57,21 @@ public final class NodeStatus extends NodeStatusProperties {
         long waitingBytes();
 
         /**
-         * {@return how long commands have been waiting without the state machine finishing one; zero if none is
-         * waiting}
+         * {@return how long the state machine has had commands waiting but has not finished any command; zero if no
+         * command is waiting}
          */
         Duration executing();
 
         /**
-         * {@return the {@linkplain StateMachine.Context#logTime log time} after the last applied slot; the epoch if
-         * there is none} The difference between two members is the lag of one behind the other.
+         * {@return the {@linkplain StateMachine.Context#logTime log time} after the last applied slot; the epoch if no
+         * slot has been applied} The difference between the values of two members shows how far one member lags behind
+         * the other.
          */
         Instant time();
 
         /**
-         * {@return whether the node is fetching a lost part of its log or snapshot from its peers} Until it has
-         * finished, its state machine lags and it takes no snapshots.
+         * {@return whether the node is fetching a lost part of its log or snapshot from its peers} Until the fetch has
+         * finished, the state machine lags and the node takes no snapshots.
          */
         boolean rebuilding();
     }
@@ -89,26 +92,30 @@ public final class NodeStatus extends NodeStatusProperties {
         List<SnapshotTransfer> transfers();
     }
 
-    /** The node's storage. */
+    /** The status of the node's storage, which is its data directory. */
     public sealed interface Storage {
-        /** {@return the random id that the storage received when it was formatted} */
+        /** {@return the random id that the data directory received when it was first initialized} */
         long id();
 
-        /** {@return how often the storage has been opened} */
+        /** {@return how many times the data directory has been opened} */
         long bootCount();
 
-        /** {@return the logical end of the durable journal, in bytes since the storage was formatted} */
+        /**
+         * {@return the logical end position of the durable journal, counted in bytes since the data directory was first
+         * initialized}
+         */
         long durablePosition();
 
-        /** {@return the free space of the disk, and its level} */
+        /** {@return the free space on the disk, together with its {@link DiskSpace.Level}} */
         DiskSpace disk();
 
         /** {@return the duration of the disk write in progress; zero if there is none} */
         Duration writing();
 
         /**
-         * {@return whether the end of the journal was read with direct I/O at startup} If the file system does not
-         * support that, a restart after a failed write may treat data as durable that is only in the page cache.
+         * {@return whether the end of the journal was read with direct I/O at startup} Direct I/O bypasses the page
+         * cache. If the file system does not support direct I/O and the node restarts after a failed write, the node
+         * may read data that exists only in the page cache and treat that data as durable.
          */
         boolean readsPastCache();
     }
@@ -126,7 +133,8 @@ public final class NodeStatus extends NodeStatusProperties {
 
         /**
          * {@return the total bytes of payload in memory} This includes pending requests, received frames, slots and the
-         * results that sessions cache. It exceeds {@link Limits#memoryBytes} only by data in transit between these.
+         * results that sessions cache. The total can exceed {@link Limits#memoryBytes} only by the size of the data
+         * that is passing from one of these categories to another.
          */
         long memoryBytes();
 
@@ -137,7 +145,8 @@ public final class NodeStatus extends NodeStatusProperties {
         int sessions();
 
         /**
-         * {@return the number of frames dropped since the start, because they were misaddressed or a queue was full}
+         * {@return the number of frames dropped since the node started, either because they were misaddressed or
+         * because a queue was full}
          */
         long framesDropped();
     }
@@ -151,15 +160,15 @@ public final class NodeStatus extends NodeStatusProperties {
     /** The node's view of the membership. */
     public sealed interface Members {
         /**
-         * {@return during the bootstrap, the ids of the initial members that have not yet recorded this node's storage}
-         * The node does not vote until a majority of the other initial members have done so. After that the list is
-         * empty.
+         * {@return during the bootstrap, the ids of the initial members that have not yet recorded the id of this
+         * node's data directory} The node does not vote until a majority of the other initial members have recorded
+         * that id. From then on, the list is empty.
          */
         List<Integer> awaitedFounders();
 
         /**
-         * {@return the ids of the members according to this node's log, in ascending order} A change may still be in
-         * progress.
+         * {@return the ids of the members according to this node's log, in ascending order} A membership change may
+         * still be in progress.
          */
         List<Integer> members();
 
@@ -168,17 +177,23 @@ public final class NodeStatus extends NodeStatusProperties {
          */
         boolean isSettled();
 
-        /** {@return the zone of each member, by id; empty if the cluster counts members and not zones} */
+        /** {@return the zone of each member, by id; empty if quorums count individual members instead of zones} */
         default Map<Integer, String> zones() {
             return Map.of();
         }
 
-        /** {@return how many members, or zones, elect a leader; 0 if the node's library version does not report it} */
+        /**
+         * {@return how many members, or zones, are needed to elect a leader; 0 if the node's library version does not
+         * report it}
+         */
         default int phase1() {
             return 0;
         }
 
-        /** {@return how many members, or zones, choose a value; 0 if the node's library version does not report it} */
+        /**
+         * {@return how many members, or zones, are needed to choose a value; 0 if the node's library version does not
+         * report it}
+         */
         default int phase2() {
             return 0;
         }
@@ -198,8 +213,9 @@ public final class NodeStatus extends NodeStatusProperties {
         int ownVersion();
 
         /**
-         * {@return the size of the largest command that the cluster currently accepts, in bytes} It is lower than this
-         * node's {@link Limits#valueBytes} until every member has been started with the higher limit.
+         * {@return the size of the largest command that the cluster currently accepts, in bytes} After this node's
+         * {@link Limits#valueBytes} has been raised, the result stays lower than that limit until every member has been
+         * started with the higher limit.
          */
         int valueBytes();
 
@@ -210,7 +226,7 @@ public final class NodeStatus extends NodeStatusProperties {
         String origin();
     }
 
-    /** Shorter durations are omitted from the string form. */
+    /** Durations below this value are omitted from the string form. */
     private static final long SHOWN_MILLIS = 100;
 
     private final NodeStatusValues values;
@@ -360,8 +376,8 @@ public final class NodeStatus extends NodeStatusProperties {
     }
 
     /**
-     * {@return {@link #leader}} This method is declared next to {@link #isLeader} because Jackson would otherwise
-     * serialise that method as the {@code leader} property.
+     * {@return {@link #leader}} This method must be declared in the same class as {@link #isLeader}. Otherwise Jackson
+     * would serialise the result of {@link #isLeader} as the {@code leader} property.
      */
     public int getLeader() {
         return values.leader;

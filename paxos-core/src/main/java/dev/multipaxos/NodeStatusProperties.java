@@ -7,9 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JavaBeans properties of a {@link NodeStatus}, which libraries such as Jackson serialise. Their names are stable.
- * The class is public only because those libraries cannot call the methods of a hidden class on the module path; code
- * should use the accessors of {@link NodeStatus}.
+ * The JavaBeans properties of a {@link NodeStatus}, which libraries such as Jackson serialise. The property names are
+ * stable. This class is public only because, on the module path, those libraries cannot call the methods of a
+ * non-public class. Application code should use the accessors of {@link NodeStatus}.
  */
 public abstract sealed class NodeStatusProperties extends FlatNodeStatus permits NodeStatus {
 

@@ -11,7 +11,10 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A host with two groups. A client's first lane is in a group with its own store; the others are in memory. */
+/**
+ * A host with two groups. A client's first lane (a sequence of commands; see {@link Lanes}) goes to a group whose state
+ * machine has its own store. The client's other lanes go to a group that keeps its state in memory.
+ */
 final class HostService implements Service {
 
     private static final String MEMORY = "memory";
@@ -31,7 +34,8 @@ final class HostService implements Service {
                 .storage(Service.storage(directory.resolve("log")))
                 .transport(NettyTransport.tcp())
                 .timing(TIMING)
-                .retention(RETENTION.withSnapshotEveryBytes(32 << 10)) // Only compaction trims a host's journal.
+                // A host's journal is trimmed only by journal compaction.
+                .retention(RETENTION.withSnapshotEveryBytes(32 << 10))
                 .types(memoryType, storedType)
                 .start();
         PaxosGroup<Lanes, String, String> memory = host.group(memoryType, MEMORY);

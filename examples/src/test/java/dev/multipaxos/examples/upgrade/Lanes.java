@@ -9,9 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A state machine that detects lost and duplicated commands. A lane is a sequence of commands, each of which is
- * proposed after the response to the previous one. A command consists of the lane's name, a number that grows by one,
- * and a semicolon, which lets tests find the end of the command in the journal.
+ * A state machine that detects lost and duplicated commands. A lane is a sequence of commands in which each command is
+ * proposed only after the previous command has received its response. A command consists of the lane's name, a number
+ * and a semicolon. The number grows by one with each command of the lane. The semicolon lets tests find the end of the
+ * command in the journal.
  */
 final class Lanes implements StateMachine<String, String> {
 
@@ -24,7 +25,7 @@ final class Lanes implements StateMachine<String, String> {
     private String wrong = "nothing";
     private volatile boolean halts;
 
-    /** {@return a command of about 2 KB, so that a few of them fill a segment of the journal} */
+    /** {@return a command of about 2 KB, so that a few commands fill a segment of the journal} */
     static String paddedCommand(String lane, long number) {
         return lane + " " + number + ";" + " ".repeat(2_000);
     }

@@ -15,15 +15,15 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * A member process that prints one line for each line of its input, and exits when its input ends. It uses only the API
- * of the earliest library version that it runs with.
+ * A member process that prints one line for each line of its input, and exits when its input ends. The program must run
+ * with several library versions, so it uses only the API of the earliest of those versions.
  */
 @SuppressWarnings("deprecation") // Earlier versions have only the deprecated names.
 final class LanesMember {
 
     private LanesMember() {}
 
-    /** Runs a member. The arguments are its id, all members, and its directory. */
+    /** Runs a member. The arguments are the member's id, the list of all members, and the member's data directory. */
     @SuppressWarnings("deprecation") // checks that deprecated API still works
     public static void main(String[] arguments) throws IOException {
         Lanes lanes = new Lanes();

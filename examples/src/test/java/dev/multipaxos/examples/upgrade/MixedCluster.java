@@ -16,20 +16,24 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Runs members and clients in separate processes, each with its own version of the library. */
+/**
+ * Runs members and clients in separate processes, each with its own version of the library. The clients write lanes,
+ * which are sequences of numbered commands (see {@link Lanes}).
+ */
 final class MixedCluster {
 
     static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final int MORE = 25;
-    private static final int MORE_OF_A_SERVICE = 5; // Two lanes of padded commands fill a segment with these.
+    // This many padded commands in each of two lanes fill a journal segment.
+    private static final int MORE_OF_A_SERVICE = 5;
     private static final Pattern LANE = Pattern.compile("(\\w+)=(\\d+)");
 
     private final Path place;
     private final Map<Integer, Program> members = new TreeMap<>();
     private final List<Program> clients = new ArrayList<>();
     private String founders = "";
-    private boolean runsServices; // rather than LanesMember and LanesClient
+    private boolean runsServices; // true for ServiceMember and ServiceClient, false for LanesMember and LanesClient
 
     MixedCluster(Path place) {
         this.place = place;
@@ -62,7 +66,7 @@ final class MixedCluster {
                         directory(id).toString()));
     }
 
-    /** Starts a node with a store, which asks to be added to the cluster. */
+    /** Starts a node that runs {@link StoreService}. The node joins the cluster and asks to be added as a member. */
     void join(int id, Version version, String address, String seed) {
         members.put(
                 id,

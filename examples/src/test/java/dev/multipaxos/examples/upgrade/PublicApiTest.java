@@ -34,8 +34,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that the current public API is source and binary compatible with that of each earlier version. The jars of
- * those versions are in {@code paxos-testkit/src/test/earlier}. The guarantee excludes exhaustive switches and record
- * patterns over types that grow. The test is in this module because Maven builds it after all published modules.
+ * those versions are in {@code paxos-testkit/src/test/earlier}. The guarantee does not cover exhaustive switches or
+ * record patterns over types that later versions may extend. The test is in this module because Maven builds this
+ * module after all published modules.
  */
 class PublicApiTest {
 
@@ -100,7 +101,7 @@ class PublicApiTest {
         return ModuleFinder.of(jar).findAll().iterator().next().descriptor();
     }
 
-    /** {@return the packages that a jar exports without qualification} */
+    /** {@return the packages that a jar exports to all modules} */
     private static List<String> exports(Path jar) {
         return descriptor(jar).exports().stream()
                 .filter(exports -> !exports.isQualified())
@@ -156,7 +157,10 @@ class PublicApiTest {
         return constructor.getAccessModifier().getOldModifier().equals(Optional.of(AccessModifier.PACKAGE_PROTECTED));
     }
 
-    /** A member of an interface is implicitly public, but no application could name it if the interface was not. */
+    /**
+     * A type that is nested in an interface is implicitly public. However, if the interface itself was not public, no
+     * application could refer to the nested type.
+     */
     private static boolean wasNestedInHiddenInterface(JApiClass type) {
         try {
             CtClass outer =

@@ -14,8 +14,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A sorted map in two ranges. Each transaction raises the number of a lane in one range and writes a key for that step
- * in the other. Ranges have no local reads, so a server reports the state through a client of its own.
+ * A sorted map in two ranges. Each transaction increments the counter of a lane (a sequence of writes; see {@link
+ * Lanes}) in the first range. It also writes a key that records this write in the second range. Ranges have no local
+ * reads, so each server uses its own client to read the state that it reports.
  */
 final class RangesService implements Service {
 

@@ -12,8 +12,9 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * A server and a client that store {@link Lanes lanes} with one feature of the library. Services are compiled for each
- * earlier version that has hosts, SQL and ranges, so they may use only the API of the first such version.
+ * A server and a client that exercise one feature of the library by storing {@link Lanes lanes}, which are sequences of
+ * numbered writes. Services are compiled for each earlier library version that supports hosts, SQL and ranges. They may
+ * therefore use only the API of the oldest such version.
  */
 @SuppressWarnings("deprecation") // Earlier versions have only the deprecated names.
 interface Service {
@@ -29,17 +30,23 @@ interface Service {
 
     Client connect(String[] servers);
 
-    /** {@return a storage with the smallest segments, so that the journal soon has several} */
+    /** {@return a {@link FileStorage} with the smallest segment size, so that the journal soon has several segments} */
     static FileStorage storage(Path directory) {
         return FileStorage.at(directory).withSegmentBytes(FileStorage.SEGMENT_BYTES_MIN);
     }
 
-    /** {@return the state as {@link Lanes#text} writes it, given each lane's last number and its count of steps} */
+    /**
+     * {@return the state in the format of {@link Lanes#text}, computed from each lane's last number and the count of
+     * that lane's stored writes}
+     */
     static String state(Map<String, Long> last, Map<String, Long> steps) {
         return (last.equals(steps) ? "nothing" : "the count of steps " + steps) + " is wrong; " + last;
     }
 
-    /** {@return the states of several state machines as one, which begins with a wrong state if there is one} */
+    /**
+     * {@return the states of several state machines, joined into one string; any state that reports an error comes
+     * first}
+     */
     static String combine(List<String> states) {
         return states.stream()
                 .sorted(Comparator.comparing(state -> state.startsWith(Lanes.CORRECT)))

@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Runs clients of {@link Service}s, with a thread for each lane. Its output is that of {@link LanesClient}. */
+/**
+ * Runs clients of {@link Service}s, with a thread for each lane (a sequence of numbered writes). The output has the
+ * same format as the output of {@link LanesClient}.
+ */
 final class ServiceClient {
 
     /** The pause between two writes, which leaves CPU time for members that are starting. */
@@ -28,7 +31,10 @@ final class ServiceClient {
         this.lane = lane;
     }
 
-    /** Takes {@code NAME LANES FOUNDERS}, and runs that many lanes in each service. */
+    /**
+     * Runs a client with the arguments {@code NAME LANES FOUNDERS}. {@code LANES} is the number of lanes to run in each
+     * service.
+     */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         List<ServiceClient> lanes = new ArrayList<>();
         ServiceKind.parseFounders(arguments[2]).forEach((kind, founders) -> {

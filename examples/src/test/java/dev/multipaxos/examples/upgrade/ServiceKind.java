@@ -3,7 +3,7 @@ package dev.multipaxos.examples.upgrade;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** Names a {@link Service} on the command line. */
+/** The name of a {@link Service} on the command line. */
 enum ServiceKind {
     STORE,
     HOST,

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.function.ToIntFunction;
 
 /**
- * Runs servers of several {@link Service}s in one process, because starting a process is most of a test's cost. It
- * prints one line for each line of its input, and exits when its input ends.
+ * Runs servers of several {@link Service}s in one process, because starting processes takes most of a test's time. The
+ * process prints one line for each line of its input, and exits when its input ends.
  */
 final class ServiceMember {
 
@@ -21,7 +21,10 @@ final class ServiceMember {
 
     private ServiceMember() {}
 
-    /** Takes {@code ID FOUNDERS DIRECTORY}, or {@code ID ADDRESS DIRECTORY SEED} for a node with a store that joins. */
+    /**
+     * Runs the servers. For an initial member, the arguments are {@code ID FOUNDERS DIRECTORY}. For a {@link
+     * StoreService} node that joins a running cluster, they are {@code ID ADDRESS DIRECTORY SEED}.
+     */
     public static void main(String[] arguments) throws IOException {
         List<Service.Server> servers = new ArrayList<>();
         try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {

@@ -10,7 +10,10 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A SQL database. Each transaction raises the number of a lane and inserts a row for that step. */
+/**
+ * A SQL database. Each transaction increments the counter of a lane (a sequence of writes; see {@link Lanes}) and
+ * inserts a row that records this write.
+ */
 final class SqlService implements Service {
 
     @Override

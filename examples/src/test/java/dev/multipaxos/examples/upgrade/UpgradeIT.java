@@ -38,8 +38,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the current version opens data of earlier versions, and that members of both form one cluster. Programs
- * that were compiled for the earlier version run in separate processes, with its jars or with the current ones.
+ * Checks that the current version opens data of earlier versions, and that members of an earlier version and of the
+ * current version can form one cluster. The test programs are compiled for the earlier version. Each program runs in a
+ * separate process, either with the jars of that version or with the current jars.
  */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a program that hangs cannot be interrupted
 class UpgradeIT {
@@ -92,9 +93,9 @@ class UpgradeIT {
     }
 
     /**
-     * Two initial members have addresses in spellings that the current version normalizes. One member is upgraded with
-     * a corrupt journal and recovers the lost data from its peers. Snapshots are sent in both directions between the
-     * versions.
+     * The addresses of two initial members use spellings of localhost that the current version normalizes. The journal
+     * of one member is corrupted before its upgrade, and that member recovers the lost data from its peers. Snapshots
+     * are sent in both directions between the versions.
      */
     @ParameterizedTest
     @MethodSource("versions")
@@ -124,7 +125,10 @@ class UpgradeIT {
         cluster.stopClientsAndVerify();
     }
 
-    /** Such a version cannot read membership changes in the log. */
+    /**
+     * Runs with the earlier versions that have a fixed membership. These versions cannot read membership changes in the
+     * log.
+     */
     @ParameterizedTest
     @MethodSource("versionsWithFixedMembers")
     void a_member_of_an_earlier_version_participates_until_the_membership_changes(String version) throws IOException {
@@ -135,7 +139,8 @@ class UpgradeIT {
         cluster.start(3, earlier(version));
         cluster.startClient("now", 4, today(version));
         cluster.awaitMore();
-        cluster.member(3).kill(); // it may be the leader, which a joining node could not follow
+        // member 3 may be the leader, and a joining node cannot follow a leader of that version
+        cluster.member(3).kill();
         cluster.awaitMore();
         cluster.start(3, earlier(version));
         cluster.awaitCaughtUp(3);
@@ -163,7 +168,10 @@ class UpgradeIT {
         }
     }
 
-    /** The client keeps running, because its session is part of the stored data. */
+    /**
+     * The client keeps running during the upgrade, because the client's session is part of the stored data that the new
+     * version must read.
+     */
     @ParameterizedTest
     @MethodSource("versions")
     void a_command_that_was_executed_without_a_response_is_not_executed_again(String version) throws IOException {
@@ -191,7 +199,10 @@ class UpgradeIT {
         assertThat(cluster.log(1)).contains("an unfinished write");
     }
 
-    /** Runs a single-member cluster that takes a snapshot, continues, and halts while it executes its last command. */
+    /**
+     * Runs a single-member cluster. The member takes a snapshot, executes more commands, and then halts in the middle
+     * of a command.
+     */
     private void executeOneWithoutAnswer(String version) throws IOException {
         cluster.configure("1=127.0.0.1:" + FreePorts.find(1).get(0));
         cluster.start(1, earlier(version));
@@ -203,7 +214,10 @@ class UpgradeIT {
         assertThat(cluster.member(1).awaitEnd()).isEqualTo(Lanes.HALTED);
     }
 
-    /** There is no other member to repair the data, and the client's session must survive too. */
+    /**
+     * The cluster has a single member, so no other member can repair the data. The client's session must also survive
+     * the upgrade.
+     */
     @ParameterizedTest
     @MethodSource("versionsWithServices")
     void data_of_a_store_a_host_sql_and_ranges_opens_intact_after_a_kill(String version) {
@@ -217,7 +231,8 @@ class UpgradeIT {
         cluster.start(1, today(version));
         cluster.awaitCaughtUp(1);
         cluster.awaitMore();
-        cluster.member(1).kill(); // The second start reads the data as the first start has rewritten it.
+        // The next start reads the data that the current version rewrote during its first start.
+        cluster.member(1).kill();
         cluster.start(1, today(version));
         cluster.awaitMore();
         cluster.stopClientsAndVerify();
@@ -231,7 +246,7 @@ class UpgradeIT {
         cluster.startClient("now", 1, today(version));
         cluster.awaitMore();
         cluster.awaitCaughtUp(1);
-        snapshot(1); // The other members start from their journals alone.
+        snapshot(1); // Only member 1 is asked for a snapshot. The other members restart from their journals alone.
 
         for (int id = 1; id <= 3; id++) {
             cluster.awaitCaughtUp(id % 3 + 1);
@@ -256,10 +271,14 @@ class UpgradeIT {
         cluster.stopClientsAndVerify();
     }
 
-    /** Keeps a member down until the two others have trimmed the commands that it missed from disk and memory. */
+    /**
+     * Keeps a member down until the two other members no longer hold the commands that it missed, either on disk or in
+     * memory.
+     */
     private void catchUpBySnapshot(int lagging, Version ofLagging, Version ofOthers) {
         cluster.member(lagging).close();
-        // A lane has one command in flight, so the command after that one was proposed after the member stopped.
+        // A lane has at most one command in flight. The second command after the last acknowledged command is therefore
+        // proposed after the member has stopped.
         String lane = "thenSTORE1";
         String missed =
                 lane + " " + (Objects.requireNonNull(cluster.acknowledged().get(lane)) + 2) + ";";
@@ -278,7 +297,10 @@ class UpgradeIT {
         assertThat(cluster.member(lagging).ask("installs")).isNotEqualTo("0");
     }
 
-    /** Takes snapshots until the journal no longer contains a command. A trim only deletes complete segments. */
+    /**
+     * Takes snapshots until the journal no longer contains the given command. One snapshot may not be enough, because
+     * trimming deletes only complete segments.
+     */
     private void awaitTrimmed(int id, String command) {
         Path journal = cluster.directory(id).resolve(ServiceKind.STORE.name()).resolve("log");
         await("member " + id + " has trimmed " + command)
@@ -344,7 +366,10 @@ class UpgradeIT {
 
     private record CommandLocation(Path file, long at) {}
 
-    /** Corrupts a byte of a command that a member has voted for and that is not the last one in its journal. */
+    /**
+     * Corrupts one byte of a command in a member's journal. The member has voted for this command, and it is not the
+     * last command in the journal.
+     */
     private void damage(int id) throws IOException {
         NavigableMap<Long, CommandLocation> commands = find(id, "then1 (\\d+);");
         CommandLocation damaged =

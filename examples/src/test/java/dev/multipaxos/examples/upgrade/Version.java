@@ -18,8 +18,9 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
 /**
- * A version of the library, as a class path for the test programs. The class path has the library's jars, its
- * dependencies, and the programs, which are compiled for the earlier version and run with any version.
+ * A version of the library, as a class path for the test programs. The class path contains the library's jars, the
+ * library's dependencies and the test programs. The programs are compiled for an earlier version, but they can run with
+ * any version.
  */
 record Version(String name, List<Path> classPath) {
 

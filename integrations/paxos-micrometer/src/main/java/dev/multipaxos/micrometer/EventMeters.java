@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** Records a node's events in the counters and timers of a registry as they occur. */
+/** Records each of a node's events, as it occurs, in the counters and timers of a registry. */
 final class EventMeters implements NodeMeter {
 
     private final PaxosNode<?, ?> node;
@@ -75,7 +75,7 @@ final class EventMeters implements NodeMeter {
     /** Starts recording. */
     void begin() {
         node.addMeter(this);
-        statusGauges.initPeerGauges(); // This follows addMeter, so that no membership change is missed.
+        statusGauges.initPeerGauges(); // This call comes after addMeter, so that no membership change is missed.
     }
 
     /** Stops recording, and removes all of the node's meters from the registry. */

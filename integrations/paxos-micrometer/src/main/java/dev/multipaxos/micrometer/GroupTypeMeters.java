@@ -7,7 +7,7 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.util.concurrent.TimeUnit;
 
-/** Records the operations of all groups of one type on a host in a registry. Thread-safe. */
+/** Records a host's operations in a registry. One instance covers all groups of one type. Thread-safe. */
 final class GroupTypeMeters implements NodeMeter {
 
     private final Failures failures;

@@ -15,11 +15,11 @@ import java.util.Objects;
 
 /**
  * Publishes a host's metrics to Micrometer: {@code new HostMetrics(host).bindTo(registry)}. The page {@code
- * docs/guide/metrics.md} lists the metrics. Each has the host's id as the tag {@code member}. Operations are counted
- * per group type, so the number of metrics does not grow with the number of groups.
+ * docs/guide/metrics.md} lists the metrics. Each metric has the tag {@code member}, whose value is the host's id.
+ * Operations are counted per group type, so the number of metrics does not grow with the number of groups.
  *
- * <p>The metrics of a stopped host remain registered until this object is closed or another host with the same tags
- * replaces it. Thread-safe.
+ * <p>The metrics of a stopped host remain registered until this object is closed, or until they are replaced by the
+ * metrics of another host with the same tags. Thread-safe.
  */
 public final class HostMetrics implements MeterBinder, AutoCloseable {
 
@@ -50,7 +50,8 @@ public final class HostMetrics implements MeterBinder, AutoCloseable {
     /**
      * Registers the metrics and starts recording them. May be called for several registries.
      *
-     * @param registry the registry; if it throws, the exception propagates and no metric remains registered
+     * @param registry the registry; if the registry throws an exception, the exception propagates and no metric remains
+     *     registered
      */
     @Override
     public synchronized void bindTo(MeterRegistry registry) {

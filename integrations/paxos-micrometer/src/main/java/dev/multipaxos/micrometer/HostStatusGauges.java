@@ -9,8 +9,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers the gauges that read a host's status. Computing the status visits every group, so it is cached for one
- * second.
+ * Registers the gauges that read a host's status. The status is cached for one second, because computing it requires a
+ * look at every group.
  */
 final class HostStatusGauges {
     private static final long CACHE_NANOS = 1_000_000_000;

@@ -18,13 +18,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters of one node in one registry, which are registered and removed together. Each meter replaces any existing
- * meter with the same name and tags. Otherwise the registry would keep using the existing meter, which may belong to a
- * closed node. Thread-safe.
+ * The meters of one node in one registry. These meters are registered and removed together. Each meter replaces any
+ * existing meter with the same name and tags. Otherwise the registry would keep using the existing meter, which may
+ * belong to a closed node. Thread-safe.
  */
 final class MeterSet {
 
-    /** The histogram buckets of all timers, from the latency of a fast disk to the default request timeout. */
+    /**
+     * The histogram buckets of all timers. They range from the latency of a fast disk to the default request timeout.
+     */
     private static final Duration[] DURATIONS = {
         Duration.ofNanos(100_000),
         Duration.ofNanos(250_000),
@@ -71,8 +73,8 @@ final class MeterSet {
     }
 
     Meter total(String name, @Nullable String unit, String helpText, Supplier<Number> value) {
-        // A registry holds only a weak reference to the object of a function counter. This object stays reachable
-        // because every gauge refers to it.
+        // A registry holds only a weak reference to the object that a function counter reads. Here that object is this
+        // MeterSet, which stays reachable because every gauge refers to it.
         return register(
                 name,
                 Tags.empty(),
@@ -129,7 +131,9 @@ final class MeterSet {
                 new Meter.Id(name, tags.and(own), null, null, Meter.Type.OTHER));
     }
 
-    /** Calls {@link #evict} for each value of the tag among the meters with this name. */
+    /**
+     * Finds the meters with this name, and calls {@link #evict} for each value that the given tag has in those meters.
+     */
     void evictAll(String name, String tag) {
         for (Meter meter : registry.find(name).tagKeys(tag).meters()) {
             evict(name, Tags.of(tag, Objects.requireNonNull(meter.getId().getTag(tag))));

@@ -12,11 +12,12 @@ import java.util.Objects;
 
 /**
  * Publishes a node's metrics to Micrometer: {@code new PaxosMetrics(node).bindTo(registry)}. The page {@code
- * docs/guide/metrics.md} lists the metrics. Each has the tags {@code group} and {@code member}, so nodes of one cluster
- * may share a registry.
+ * docs/guide/metrics.md} lists the metrics. Each metric has the tags {@code group} and {@code member}, so nodes of one
+ * cluster may share a registry.
  *
- * <p>A stopped or closed node is reported as stopped until this object is closed or another node with the same tags
- * replaces it, so a restart within one process needs no cleanup. Thread-safe.
+ * <p>The metrics of a stopped or closed node report the node as stopped. They remain registered until this object is
+ * closed, or until they are replaced by the metrics of another node with the same tags. Because of this replacement,
+ * restarting a node within one process needs no cleanup. Thread-safe.
  */
 public final class PaxosMetrics implements MeterBinder, AutoCloseable {
 
@@ -42,7 +43,8 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
     public PaxosMetrics(PaxosNode<?, ?> node, Iterable<Tag> tags) {
         this.node = Objects.requireNonNull(node, "node");
         NodeStatus status = node.status();
-        // The tag is not "node", which often names the machine when Prometheus discovers targets in Kubernetes.
+        // The tag is called "member" instead of "node". When Prometheus discovers targets in Kubernetes, the tag "node"
+        // often identifies the machine.
         this.tags = Tags.of("group", Integer.toString(status.group()), "member", Integer.toString(status.node()))
                 .and(tags);
     }
@@ -50,7 +52,8 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
     /**
      * Registers the metrics and starts recording them. May be called for several registries.
      *
-     * @param registry the registry; if it throws, the exception propagates and no metric remains registered
+     * @param registry the registry; if the registry throws an exception, the exception propagates and no metric remains
+     *     registered
      */
     @Override
     public synchronized void bindTo(MeterRegistry registry) {

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.Tags;
 import java.time.Instant;
 import java.util.function.Supplier;
 
-/** Registers the gauges for certificates and storage keys, which nodes and hosts have in common. */
+/** Registers the gauges for certificates and for storage encryption keys. Nodes and hosts both have these gauges. */
 final class SecurityGauges {
 
     private SecurityGauges() {}

@@ -38,7 +38,7 @@ final class StatusGauges {
         disk();
         load();
         SecurityGauges.register(meterSet, "paxos.", () -> node.status().security());
-        // An earlier node with the same tags may have known members that have left since.
+        // An earlier node with the same tags may have registered gauges for members that have since left the cluster.
         meterSet.evictAll(PEER_CONNECTED, "peer");
     }
 
@@ -253,14 +253,20 @@ final class StatusGauges {
         meterSet.total(name, unit, description, () -> value.apply(node.status()));
     }
 
-    /** Returns NaN for a stopped node, because its lack of connections does not indicate a problem with its peers. */
+    /**
+     * Returns 1 if the node can reach the member, or 0 otherwise. Returns NaN if the node has stopped, because a
+     * stopped node's lack of connections does not indicate a problem with its peers.
+     */
     private static double reaches(NodeStatus status, int member) {
         return status.role() == Role.STOPPED
                 ? Double.NaN
                 : is(status.peers().connected().contains(member));
     }
 
-    /** Updates the peer gauges from the members in the status, unless a membership change has already been reported. */
+    /**
+     * Creates the peer gauges for the members that the node's status lists. Has no effect if {@link #membersChanged}
+     * has already been called.
+     */
     synchronized void initPeerGauges() {
         if (!hasSeenChange) {
             keepPeers(node.status().membership().members());
@@ -268,8 +274,8 @@ final class StatusGauges {
     }
 
     /**
-     * Updates the peer gauges when a membership change is chosen. The status shows the change only after it has been
-     * applied.
+     * Updates the peer gauges when a membership change is chosen. The node's status is not used here, because it shows
+     * the change only after the change has been applied.
      */
     synchronized void membersChanged(Set<Integer> members) {
         hasSeenChange = true;

@@ -27,7 +27,10 @@ import jdk.jfr.ValueDescriptor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Checks that the guide's metrics page has exactly one row for each metric, with its names and tags. */
+/**
+ * Checks that the guide's metrics page has exactly one row for each metric, and that the row gives the metric's
+ * Micrometer name, Prometheus name and tags.
+ */
 @Timeout(120)
 class MetricsPageTest {
 

@@ -18,7 +18,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Applications serialise the status types with Jackson. The test is in this module because it has Jackson. */
+/**
+ * Checks that applications can serialise the status types with Jackson. The test is in this module because Jackson is
+ * available to this module's tests.
+ */
 class StatusJsonTest {
 
     /** The earlier definition of {@code NodeStatus}, which was a record. */
