@@ -127,7 +127,7 @@ final class Diagnosis {
         if (log.executing().compareTo(EXECUTION_MAX) >= 0) {
             add(
                     Reason.STATE_MACHINE_HANGS,
-                    "the state machine has not finished a command for "
+                    "the state machine has not finished any command for "
                             + log.executing().toSeconds() + " s",
                     "Take a thread dump and inspect the stack of the thread paxos-" + status.node() + "-apply");
         } else if (lag > LAG_MAX) {

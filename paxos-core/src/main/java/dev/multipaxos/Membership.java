@@ -118,9 +118,9 @@ public record Membership(List<Member> members, int phase1, int phase2) {
                 int member = Integer.parseInt(id);
                 if (members.stream().noneMatch(other -> other.id() == member)) {
                     problems.add(
-                            "zone '" + text + "' names node " + member + ", which is not among the members " + members);
+                            "zone '" + text + "' lists node " + member + ", which is not among the members " + members);
                 } else if (zoneOf.put(member, text.substring(0, equals)) != null) {
-                    problems.add("node " + member + " is named twice in the zones");
+                    problems.add("node " + member + " is listed twice in the zones");
                 }
             }
         }

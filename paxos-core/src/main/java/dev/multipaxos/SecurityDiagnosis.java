@@ -22,7 +22,7 @@ final class SecurityDiagnosis {
     private static final int NOTICE_FRACTION = 5;
 
     private static final String RENEW = "Replace the certificate files; they are reloaded without a restart";
-    private static final String FINISH = "Rewrite them with paxos rotate-keys, or with finishKeyRotation()";
+    private static final String FINISH = "Rewrite the files with paxos rotate-keys, or with finishKeyRotation()";
 
     private SecurityDiagnosis() {}
 
@@ -42,7 +42,7 @@ final class SecurityDiagnosis {
                 problems.add(new Problem(
                         Reason.CERTIFICATE_INVALID,
                         name + " expired at " + notAfter + ", so new connections fail",
-                        RENEW + ". Do not restart any member until then"));
+                        RENEW + ". Do not restart any member until the files are replaced"));
             } else if (now.isBefore(notBefore)) {
                 problems.add(new Problem(
                         Reason.CERTIFICATE_INVALID,
@@ -88,6 +88,6 @@ final class SecurityDiagnosis {
     }
 
     private static String files(int count) {
-        return count == 1 ? "1 file of the storage is" : count + " files of the storage are";
+        return count == 1 ? "1 file in the data directory is" : count + " files in the data directory are";
     }
 }

@@ -21,7 +21,7 @@ class DeprecatedNamesTest {
     }
 
     @Test
-    void both_names_of_the_log_for_unverified_snapshots_are_one_setting() {
+    void both_names_of_the_log_limit_for_unverified_snapshots_are_one_setting() {
         Retention retention = Retention.defaults().withUnprovedBytes(777);
 
         assertThat(retention).isEqualTo(Retention.defaults().withUnverifiedSnapshotLogBytes(777));

@@ -198,7 +198,7 @@ class SettingsTest {
     }
 
     @Test
-    void a_larger_window_also_enlarges_the_ring() {
+    void a_larger_window_also_enlarges_the_slot_buffer() {
         assertThat(Limits.defaults().withAlpha(4_096).ring()).isEqualTo(8_192);
         assertThat(Limits.defaults().withAlpha(4_096).withRing(4_096).problems())
                 .containsExactly("ring 4096 must be at least 2 × alpha (8192)");
@@ -257,8 +257,9 @@ class SettingsTest {
                                         "zone 'east' must look like name=1,2,3, with the ids of its members",
                                         "zone '=1' must look like name=1,2,3, with the ids of its members",
                                         "zone 'b=2;3' must look like name=1,2,3, with the ids of its members",
-                                        "zone 'c=1,4' names node 4, which is not among the members [1=a:1, 2=b:2, 3=c:3]",
-                                        "node 1 is named twice in the zones"));
+                                        "zone 'c=1,4' lists node 4, which is not among the members [1=a:1, 2=b:2,"
+                                                + " 3=c:3]",
+                                        "node 1 is listed twice in the zones"));
         assertThat(Membership.of(List.of(new Member(1, "a:1", "east"))).problems())
                 .as("a cluster that starts with one member may expand into other zones")
                 .isEmpty();

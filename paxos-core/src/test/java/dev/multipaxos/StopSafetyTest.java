@@ -62,7 +62,7 @@ class StopSafetyTest {
     }
 
     @Test
-    void a_member_that_is_down_may_be_stopped_and_an_unknown_id_may_not() {
+    void stopping_is_safe_for_a_member_that_is_down_but_not_for_an_unknown_id() {
         cluster(3, 3);
         assertThat(safety().isSafeToStop(3)).isTrue();
         assertThat(safety().isSafeToStop(4)).isFalse();
@@ -75,7 +75,7 @@ class StopSafetyTest {
     }
 
     @Test
-    void flexible_quorums_count_the_larger_phase() {
+    void with_flexible_quorums_the_larger_quorum_must_remain_after_the_stop() {
         cluster(5, 5);
         all(status -> status.quorums(4, 2));
         assertThat(safety().isSafe()).isFalse();
@@ -138,7 +138,7 @@ class StopSafetyTest {
     }
 
     @Test
-    void a_missing_key_forbids_stopping_its_member_and_an_expired_certificate_forbids_stopping_any() {
+    void a_missing_key_makes_its_member_unsafe_to_stop_and_an_expired_certificate_makes_all_unsafe() {
         cluster(3);
         EncryptionStatus missing = new EncryptionStatus("a", 0, 0, List.of("a"), "key 'a' is gone");
         member(2).security(new SecurityStatus(CertificateStatus.NONE, missing, Instant.EPOCH));

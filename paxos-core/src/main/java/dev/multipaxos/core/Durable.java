@@ -50,7 +50,7 @@ public record Durable(
         for (Entry entry : entries) {
             Invariants.check(
                     entry.slot() > expected && (entry.slot() == expected + 1 || expected >= chosenUpTo),
-                    () -> "slot " + entry.slot() + " is out of order, or a slot below it is missing though "
+                    () -> "slot " + entry.slot() + " is out of order, or an earlier slot is missing even though "
                             + chosenUpTo + " slots are chosen");
             Invariants.check(
                     !promised.isBelow(entry.ballot()),

@@ -40,7 +40,7 @@ public final class SlotRanges {
     public static SlotRanges ofBounds(long... bounds) {
         if (bounds.length % 2 != 0) {
             throw new IllegalArgumentException(
-                    "the last of " + bounds.length + " bounds begins a range without an end");
+                    "the last of " + bounds.length + " bounds starts a range that has no end");
         }
         for (int i = 0; i < bounds.length; i += 2) {
             if (bounds[i + 1] < bounds[i]

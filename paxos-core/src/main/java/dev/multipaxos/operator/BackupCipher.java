@@ -58,8 +58,9 @@ final class BackupCipher {
         static Key of(Path file, Encryption encryption, BackupKeys keys) throws IOException {
             Key key = find(keys, encryption.keyId(), file.toString());
             if (key.check(encryption.salt()) != encryption.keyCheck()) {
-                throw new IOException(file + " was encrypted with a different key '" + key.id + "' than the one among "
-                        + keys + ": supply the key that had this id when the backup was taken");
+                throw new IOException(
+                        file + " was encrypted with a different key '" + key.id + "' than the key with that id in "
+                                + keys + ": supply the key that had this id when the backup was taken");
             }
             return key;
         }

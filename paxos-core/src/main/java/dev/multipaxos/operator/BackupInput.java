@@ -132,15 +132,15 @@ final class BackupInput implements Closeable {
         if (header.encryption() == null) {
             return part.length() == 0 ? end() : part;
         } else if (part.length() < BackupCipher.OVERHEAD_BYTES) {
-            throw damaged("the authenticated end is missing");
+            throw damaged("the authenticated end marker is missing");
         }
         Bytes content = cipher == null ? part : cipher.decrypt(part);
         if (content == null) {
-            throw damaged("a part is not authentic, so the file was altered");
+            throw damaged("a part fails authentication, so the file was altered");
         } else if (part.length() > BackupCipher.OVERHEAD_BYTES) {
             return content;
         } else if (frame().length() > 0) {
-            throw damaged("a part follows the end");
+            throw damaged("there is a part after the end marker");
         }
         return end();
     }
@@ -149,7 +149,7 @@ final class BackupInput implements Closeable {
         isEnded = true;
         partOffset = offset;
         if (in.read() >= 0) {
-            throw damaged("bytes follow the end");
+            throw damaged("there are bytes after the end marker");
         }
         return null;
     }

@@ -62,7 +62,8 @@ final class BackupScheduler implements AutoCloseable {
             try {
                 return result(task);
             } catch (SnapshotCopy.CopyAborted e) {
-                listener.event("WARNING: the periodic backup failed and is retried in a minute: " + e.getMessage());
+                listener.event(
+                        "WARNING: the periodic backup failed and will be retried in a minute: " + e.getMessage());
                 retryNanos = System.nanoTime() + RETRY_NANOS;
             }
         }

@@ -236,7 +236,7 @@ final class BackupSource implements RestoreSource {
         }
         String because = causes.isEmpty() ? "" : ": " + String.join("; ", causes);
         if (scan.next <= expectedSlot) {
-            missing = "the log lacks " + new Slots(scan.next, expectedSlot) + " or some of them" + because;
+            missing = "the log lacks " + new Slots(scan.next, expectedSlot) + ", in whole or in part" + because;
         } else if (!unproven.isEmpty() || scan.damagedFrom >= scan.next || (scan.isLastDamaged && !hasProgress)) {
             missing = "slots after " + (scan.next - 1) + " may be missing" + because;
         }

@@ -263,7 +263,8 @@ final class LogCopy {
             return;
         }
         if (next > newest.slot()) {
-            listener.event("WARNING: no member has slot " + next + " any more, so the log waits for a new backup");
+            listener.event("WARNING: no member has slot " + next
+                    + " any more, so copying of the log pauses until there is a new backup");
             newest = backups.take();
         }
         // If the backup was already running, it may be too old to cover the gap. In that case the next step tries

@@ -388,7 +388,7 @@ public final class Restoration implements AutoCloseable {
             problems.add("node " + node + " is not among the members " + membership.members());
         }
         if (founding.isBlank()) {
-            problems.add("founding: give the new cluster a name, the same on each member");
+            problems.add("founding: give the new cluster a name, and use the same name on each member");
         }
         Limits limits = Limits.defaults().withAlpha(alpha);
         problems.addAll(limits.problems());

@@ -102,8 +102,8 @@ final class SurvivorSource implements RestoreSource {
         String why = Requirement.decode(storage.required()).refusal();
         return why.isEmpty()
                 ? ""
-                : storage + " was refused while its cluster was running, so another member or a backup may be a"
-                        + " better source: " + why;
+                : storage + " was rejected while its cluster was running while its cluster was running, so"
+                        + " another member or a backup may be a better source: " + why;
     }
 
     /** Collects the slots that the journal has records for. */

@@ -178,7 +178,8 @@ public final class Commands {
             if (sequence < 1) {
                 return "sequence " + sequence + "; sequences begin at 1";
             } else if (acknowledgedBelow > sequence) {
-                return "sequence " + sequence + " is below " + acknowledgedBelow + ", which it acknowledges itself";
+                return "sequence " + sequence + " is below " + acknowledgedBelow
+                        + ", so the command acknowledges its own result";
             }
         } else if (sequence != 0) {
             return "sequence " + sequence + "; only commands of the application have one";

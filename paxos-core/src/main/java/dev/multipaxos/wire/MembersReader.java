@@ -129,7 +129,7 @@ final class MembersReader {
 
     private static Configuration present(@Nullable Configuration members) throws WireException {
         if (members == null) {
-            throw HeaderFields.bad("no members are named");
+            throw HeaderFields.bad("the member list is empty");
         }
         return members;
     }

@@ -125,7 +125,7 @@ class DecidersTest {
 
     /** From slot 5 on, node 1 is the only voter. */
     @Test
-    void votes_are_counted_in_the_configuration_that_governs_the_slot() {
+    void votes_are_counted_in_the_configuration_that_applies_to_the_slot() {
         Cluster cluster = cluster(4, 1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -238,7 +238,7 @@ class DecidersTest {
      * storage id belongs to node 4.
      */
     @Test
-    void a_promise_is_discarded_when_the_log_names_a_different_storage_for_its_sender() {
+    void a_promise_is_discarded_when_the_log_records_a_different_storage_id_for_its_sender() {
         Cluster cluster = cluster(1, 1, 2, 3);
         cluster.elect(2);
         cluster.settle();

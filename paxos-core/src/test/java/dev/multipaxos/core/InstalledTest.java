@@ -45,7 +45,7 @@ class InstalledTest {
     }
 
     @Test
-    void votes_after_the_snapshot_are_kept_and_the_prefix_extends_over_chosen_slots() {
+    void votes_after_the_snapshot_are_kept_and_chosen_slots_that_follow_it_are_executed() {
         missed(5);
         Ballot ballot = new Ballot(9, 1);
         cluster.step(3, new Input.Received(1, new Accept(ballot, 2, value("lost"), 0)));

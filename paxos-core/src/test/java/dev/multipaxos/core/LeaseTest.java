@@ -57,7 +57,7 @@ class LeaseTest {
     }
 
     @Test
-    void with_five_members_the_older_of_the_two_latest_grants_determines_the_lease() {
+    void with_five_members_the_second_most_recent_grant_determines_the_end_of_the_lease() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3, 4, 5));
         cluster.elect(1);
         for (int granter = 2; granter <= 4; granter++) {

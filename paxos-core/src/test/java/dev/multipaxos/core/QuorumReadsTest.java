@@ -61,7 +61,7 @@ class QuorumReadsTest {
      * Slot 4 is the last slot for which node 1 is the voter. Node 9 has only reached slot 3 when it starts the read.
      */
     @Test
-    void a_read_needs_a_quorum_of_the_configuration_that_governs_the_slot_after_the_reported_one() {
+    void a_read_needs_a_quorum_of_the_configuration_that_applies_after_the_reported_slot() {
         Parameters parameters = Changes.parameters(4);
         Members members = InitialMembers.members(9, parameters, Configuration.majority(1));
         members.install(3, members.register().after(1, new Value.Reconfigure(7, 0, Configuration.majority(2))));

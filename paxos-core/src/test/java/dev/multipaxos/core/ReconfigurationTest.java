@@ -112,7 +112,7 @@ class ReconfigurationTest {
      * and 2.
      */
     @Test
-    void a_change_is_settled_when_the_new_members_hold_what_was_chosen_before() {
+    void a_change_is_settled_when_the_new_members_report_that_they_hold_all_earlier_slots() {
         Cluster cluster = cluster(4, 1, 2);
         cluster.elect(1);
         proposeSome(cluster, "old");
@@ -248,7 +248,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void the_register_keeps_the_first_change_and_the_most_recent_changes() {
+    void the_membership_register_keeps_the_first_change_and_the_most_recent_changes() {
         Register register = Register.founded(Configuration.majority(1, 2, 3));
         for (int i = 1; i <= 70; i++) {
             register = register.after(2L * i, new Value.Reconfigure(i, register.version(), voters(1, 2, 3)));
@@ -299,7 +299,7 @@ class ReconfigurationTest {
      * messages, because no initial member has durably recorded that process's storage id.
      */
     @Test
-    void an_initial_member_is_identified_by_the_storage_that_participates_in_the_protocol() {
+    void the_storage_id_of_an_initial_member_is_that_of_the_process_that_takes_part_in_the_protocol() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.severed = flight -> flight.from() == 3;
         cluster.elect(1);

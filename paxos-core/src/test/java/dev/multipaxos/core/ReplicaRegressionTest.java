@@ -108,7 +108,7 @@ class ReplicaRegressionTest {
      * index.
      */
     @Test
-    void a_restart_with_a_smaller_ring_forgets_no_vote() {
+    void a_restart_with_a_smaller_slot_buffer_forgets_no_vote() {
         Ballot ballot = new Ballot(1, 1);
         List<Entry> votes = IntStream.rangeClosed(1, 16)
                 .mapToObj(slot -> new Entry(slot, ballot, value("v" + slot), false))

@@ -196,7 +196,7 @@ class ReplicaTest {
 
     /** Covers the deliberate bug {@code watermark-any-ballot} of the TLA+ model. */
     @Test
-    void a_watermark_applies_only_to_entries_of_the_senders_ballot() {
+    void a_heartbeat_marks_as_chosen_only_the_values_accepted_at_the_senders_ballot() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -222,7 +222,7 @@ class ReplicaTest {
     }
 
     @Test
-    void a_watermark_of_an_older_ballot_does_not_choose_a_newer_entry() {
+    void a_heartbeat_of_an_older_ballot_does_not_mark_a_newer_value_as_chosen() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.step(3, new Input.Received(2, new Accept(new Ballot(5, 2), 1, value("new"), 0)));
         cluster.step(3, new Input.Received(1, new Heartbeat(new Ballot(4, 1), 1, 0, 0)));
@@ -277,7 +277,7 @@ class ReplicaTest {
 
     /** Covers the deliberate bug {@code cleared-is-empty} of the TLA+ model. */
     @Test
-    void a_slot_that_a_promise_reports_cleared_is_fetched_and_not_filled() {
+    void a_slot_that_a_promise_reports_as_chosen_without_its_value_is_not_filled_with_a_no_op() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -357,7 +357,7 @@ class ReplicaTest {
     }
 
     @Test
-    void an_accept_beyond_the_ring_is_not_answered_and_not_stored() {
+    void an_accept_beyond_the_slot_buffer_is_not_answered_and_not_stored() {
         Parameters small = new Parameters(4, 8, 5, 25, 1, 1024, 1024, 0);
         Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), small);
         cluster.step(2, new Input.Received(1, new Accept(new Ballot(1, 1), Long.MAX_VALUE - 1, value("far"), 0)));

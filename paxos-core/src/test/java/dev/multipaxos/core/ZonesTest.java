@@ -102,7 +102,7 @@ class ZonesTest {
      * index once, and the indexes do not follow the order of the node ids.
      */
     @Test
-    void the_quorums_of_a_slot_use_the_zones_of_the_configuration_that_governs_it() {
+    void the_quorums_of_a_slot_use_the_zones_of_the_configuration_that_applies_to_the_slot() {
         int alpha = 4;
         Parameters parameters = Changes.parameters(alpha);
         for (Configuration before : configurations(1, 3)) {

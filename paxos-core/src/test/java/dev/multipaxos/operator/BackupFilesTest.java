@@ -139,7 +139,8 @@ class BackupFilesTest {
     }
 
     @Test
-    void unencrypted_files_do_not_extend_an_encrypted_backup_or_replace_a_required_one() throws IOException {
+    void unencrypted_files_do_not_extend_an_encrypted_backup_and_are_refused_if_encryption_is_required()
+            throws IOException {
         samples(true).all();
         samples(false).log(31, 35);
         assertThat(open().slot()).isEqualTo(30);

@@ -108,7 +108,9 @@ class CommandsTest {
     @Test
     void a_command_that_breaks_the_rules_of_its_kind_is_not_written() {
         refused(new Command(Kind.APPLY, 1, 0, 0, Bytes.EMPTY), "sequences begin at 1");
-        refused(new Command(Kind.APPLY, 1, 3, 4, Bytes.EMPTY), "sequence 3 is below 4, which it acknowledges itself");
+        refused(
+                new Command(Kind.APPLY, 1, 3, 4, Bytes.EMPTY),
+                "sequence 3 is below 4, so the command acknowledges its own result");
         refused(new Command(Kind.APPLY, 1, 3, -1, Bytes.EMPTY), "acknowledgedBelow is -1");
         refused(new Command(Kind.OPEN, 1, 1, 0, Bytes.EMPTY), "only commands of the application have one");
         refused(new Command(Kind.CLOSE, 1, 0, 0, Bytes.utf8("x")), "only commands of the application have one");

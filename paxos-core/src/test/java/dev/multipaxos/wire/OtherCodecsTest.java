@@ -71,11 +71,11 @@ class OtherCodecsTest {
         refused(
                 () -> RecordCodec.decodeRuntimes(16, RecordCodec.encode(new PeerStorageRecord(0, 5, 1, 1))),
                 "the pinned is node 0");
-        refused(() -> RecordCodec.decodeRuntimes(16, pinned(1, 0)), "node 1 is pinned to no storage");
+        refused(() -> RecordCodec.decodeRuntimes(16, pinned(1, 0)), "node 1 is recorded without a storage id");
         refused(() -> RecordCodec.decodeRuntimes(18, RecordCodec.encode(new LeaseLimit(-1))), "the length of leases");
         refused(
                 () -> RecordCodec.decodeRuntimes(17, RecordCodec.encode(new BootstrapConfirmedRecord(0))),
-                "no storage is confirmed");
+                "the bootstrap confirmation has no storage id");
         refused(() -> RecordCodec.decodeRuntimes(4, chosenUpTo), "record kind 4 does not belong to the runtime");
     }
 

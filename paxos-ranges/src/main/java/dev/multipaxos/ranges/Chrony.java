@@ -145,7 +145,8 @@ final class Chrony implements IntervalClock {
         } catch (RangesException.WrongClock e) {
             if (lastError.isEmpty()) {
                 LOG.warn(
-                        "cannot refresh the clock's error bound, so it grows and commits slow down: {}",
+                        "cannot refresh the clock's error bound, so the bound grows and transactions"
+                                + " commit more slowly: {}",
                         e.getMessage());
             }
             lastError = String.valueOf(e.getMessage());
@@ -170,7 +171,8 @@ final class Chrony implements IntervalClock {
             case "Insert second" -> Leap.announcedAt(before, SECOND.negated());
             case "Delete second" -> Leap.announcedAt(before, SECOND);
             default ->
-                throw wrong("reports the leap status \"" + columns[LEAP_STATUS] + "\". Wait with chronyc waitsync");
+                throw wrong("reports the leap status \"" + columns[LEAP_STATUS]
+                        + "\". Run chronyc waitsync to wait until the clock is synchronised");
         };
         return new Report(boundNanos(line, columns), before, nanos, leap);
     }

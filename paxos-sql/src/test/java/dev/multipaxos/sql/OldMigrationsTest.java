@@ -77,7 +77,7 @@ class OldMigrationsTest {
                 "ALTER TABLE offer ADD CHECK(timediff(ends, date('n' || 'ow')) LIKE '+%')",
                 "ALTER TABLE offer ADD CHECK(ends > datetime('now', 'localtime'))"
             })
-    void a_check_that_held_at_log_time_is_added_on_a_later_replay(String alter) throws Exception {
+    void a_check_constraint_that_held_at_log_time_is_added_on_a_later_replay(String alter) throws Exception {
         createOffer("1980-01-01");
         member.machine().reader().close(); // A pooled connection has now cached the old schema.
         assertThat(applyUnchecked(TABLE, alter).hasCommitted()).isTrue();
@@ -93,7 +93,7 @@ class OldMigrationsTest {
     }
 
     @Test
-    void a_check_that_failed_at_log_time_is_refused_on_a_later_replay() throws SQLException {
+    void a_check_constraint_that_failed_at_log_time_is_refused_on_a_later_replay() throws SQLException {
         createOffer("1980-01-01");
         assertThat(applyUnchecked(TABLE, "ALTER TABLE offer ADD CHECK(ends < datetime('now'))")
                         .getRefused())
@@ -134,7 +134,7 @@ class OldMigrationsTest {
     }
 
     @Test
-    void a_dropped_parent_deletes_its_children_as_it_did_on_the_other_members() throws SQLException {
+    void replaying_the_drop_of_a_parent_table_deletes_the_child_rows_as_on_the_other_members() throws SQLException {
         String tables = TABLE + "; CREATE TABLE bid(id INTEGER PRIMARY KEY, offer REFERENCES offer ON DELETE CASCADE)";
         member.migrate("1", tables);
         member.transact(

@@ -103,7 +103,7 @@ class SqlClientTest {
     }
 
     @Test
-    void query_limits_the_size_of_values_but_read_does_not() {
+    void the_query_method_limits_the_size_of_values_but_the_read_method_does_not() {
         long bytes = Math.min(1_000_000_000, Runtime.getRuntime().maxMemory() / 16) + 1;
         assertThatThrownBy(() -> database.query(Consistency.LOCAL, "SELECT zeroblob(?)", bytes))
                 .isInstanceOf(SqlException.Failed.class)

@@ -493,7 +493,8 @@ public final class FileStorage implements DurableStorage {
     @Override
     public void trimGroups(List<GroupTrim> trims, long keepBytes) throws StorageException {
         if (keepBytes < 0) {
-            throw new IllegalArgumentException(keepBytes + " bytes to keep must not be negative");
+            throw new IllegalArgumentException(
+                    keepBytes + " is not a valid number of bytes to keep: it must not be negative");
         }
         trim(trims, Trimmer.ALL_GROUPS, keepBytes);
     }

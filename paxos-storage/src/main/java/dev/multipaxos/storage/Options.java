@@ -48,8 +48,8 @@ record Options(
 
     Options withScrub(long bytesPerSecond, Duration interval) {
         if (bytesPerSecond < 0 || interval.isNegative() || interval.isZero()) {
-            throw new IllegalArgumentException("scrubbed bytes per second " + bytesPerSecond
-                    + " must not be negative, the interval " + interval + " must be positive");
+            throw new IllegalArgumentException("the scrub rate " + bytesPerSecond
+                    + " (bytes per second) must not be negative, and the interval " + interval + " must be positive");
         }
         return withScrubbing(new Scrubber.Schedule(bytesPerSecond, interval));
     }
@@ -64,8 +64,9 @@ record Options(
 
     Options withEncryptionRequired() {
         if (keys == null) {
-            throw new IllegalStateException("encryption can only be required of a storage with keys:"
-                    + " create it with FileStorage.at(directory, keys)");
+            throw new IllegalStateException(
+                    "encryption is required, but the storage has no keys: create the storage with"
+                            + " FileStorage.at(directory, keys)");
         }
         return new Options(segmentBytes, warnBytes, stopBytes, scrubbing, keys, true);
     }

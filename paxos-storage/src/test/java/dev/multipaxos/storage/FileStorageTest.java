@@ -77,7 +77,7 @@ class FileStorageTest {
     }
 
     @Test
-    void an_idle_storage_writes_only_one_mark_after_the_last_batch() throws Exception {
+    void an_idle_storage_writes_only_one_durability_mark_after_the_last_batch() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);

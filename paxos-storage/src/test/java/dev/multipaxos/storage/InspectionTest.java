@@ -214,7 +214,7 @@ class InspectionTest extends SmallSegments {
         disk.bytes(second)[SegmentHeader.COPY_BYTES + 20] ^= 1;
         assertCorruption(second, 0, "both copies");
         disk.put(second, disk.bytes(JournalFiles.segment(disk, 0)).clone());
-        assertCorruption(second, 0, "its header names a different segment");
+        assertCorruption(second, 0, "its header specifies a different segment");
         laterFormat(disk.bytes(second));
         assertCorruption(second, 0, "format 9");
         disk.remove(second);
@@ -249,11 +249,11 @@ class InspectionTest extends SmallSegments {
         assertThat(inspectDisk().of("end")).hasSize(2).startsWith(line("end", first, end, 0));
         SegmentHeader header = JournalFiles.header(disk, second);
         JournalFiles.rewritePredecessor(disk, second, header.previousSegment(), header.previousCrc() + 1);
-        assertCorruption(first, end, "not the one that the next segment names");
+        assertCorruption(first, end, "not the one that the next segment refers to");
     }
 
     @Test
-    void a_bad_record_below_a_mark_is_corruption_and_later_records_are_still_listed() throws Exception {
+    void a_bad_record_known_to_be_durable_is_corruption_and_later_records_are_still_listed() throws Exception {
         write(1, 2);
         String only = JournalFiles.segment(disk, 0);
         int record = JournalFiles.record(disk, only, 1);
@@ -273,7 +273,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void a_bad_record_above_all_marks_makes_its_entire_batch_a_torn_tail() throws Exception {
+    void a_bad_record_not_known_to_be_durable_makes_its_entire_batch_a_torn_tail() throws Exception {
         write(1, 2);
         String only = JournalFiles.segment(disk, 0);
         int start = JournalFiles.batch(disk, only, 2);
@@ -286,7 +286,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void a_bad_record_that_begins_at_the_highest_mark_is_a_torn_tail() throws Exception {
+    void a_bad_record_that_begins_at_the_highest_durability_mark_is_a_torn_tail() throws Exception {
         write(1, 1);
         storage.trim(1, 0, storage.durablePosition(), 0); // The manifest now marks all records so far as durable.
         write(1, 1);

@@ -79,7 +79,7 @@ class JournalTest {
      */
     @ParameterizedTest
     @ValueSource(ints = {7_900, 7_930, 7_960, 7_990, 8_020, 12_130, 12_138, 12_146})
-    void neither_a_record_nor_the_following_mark_exceeds_the_end_of_a_segment(int bytes) throws Exception {
+    void neither_a_record_nor_the_following_durability_mark_exceeds_the_end_of_a_segment(int bytes) throws Exception {
         Keys keys = new Keys("2025");
         Stored record = Stored.of(1, 1, bytes);
         try (FileStorage writing = storage.withKeys(keys)) {

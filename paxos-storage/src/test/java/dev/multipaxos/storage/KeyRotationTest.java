@@ -68,7 +68,7 @@ class KeyRotationTest {
     }
 
     @Test
-    void clear_text_that_a_start_copied_into_an_encrypted_segment_is_reported_and_refused() throws Exception {
+    void plaintext_copied_into_an_encrypted_segment_at_startup_is_reported_and_refused() throws Exception {
         try (FileStorage storage = started(Fixture.on(disk))) {
             write(storage);
         }

@@ -148,7 +148,7 @@ class PowerLossTest {
     }
 
     @Test
-    void a_start_copies_only_the_records_that_no_mark_covers() throws Exception {
+    void a_start_copies_only_the_records_that_are_not_marked_as_durable() throws Exception {
         Stored first = Stored.of(1, 1, 100);
         Stored second = Stored.of(2, 1, 300);
         MemoryDisk disk = Fixture.written(List.of(List.of(first), List.of(second)));

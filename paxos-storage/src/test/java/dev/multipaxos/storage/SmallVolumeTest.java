@@ -46,7 +46,8 @@ class SmallVolumeTest {
     @ParameterizedTest
     @ValueSource(ints = {60, 63, 66, 75, 90, 120, 160, 200, 400, 640, 800, 2_000})
     @Tag("long")
-    void a_trimmed_journal_accepts_many_times_the_size_of_the_volume(int tenthsOfSegments) throws StorageException {
+    void a_journal_that_is_trimmed_can_write_many_times_more_bytes_than_the_volume_holds(int tenthsOfSegments)
+            throws StorageException {
         long volume = (long) tenthsOfSegments * SEGMENT_BYTES / 10;
         try (FileStorage storage = storage(volume)) {
             start(storage);
@@ -95,7 +96,7 @@ class SmallVolumeTest {
     }
 
     @Test
-    void a_large_volume_warns_at_16_segments_and_refuses_at_4() throws StorageException {
+    void a_large_volume_is_low_below_16_free_segments_and_full_below_4() throws StorageException {
         try (FileStorage storage = storage(1L << 40)) {
             start(storage);
             disk.capacity = disk.used() + 16 * SEGMENT_BYTES;
@@ -126,7 +127,7 @@ class SmallVolumeTest {
     }
 
     @Test
-    void explicit_watermarks_are_accepted_on_any_volume() throws StorageException {
+    void explicit_free_space_thresholds_are_accepted_on_any_volume() throws StorageException {
         try (FileStorage storage = storage(300_000).withSpaceWatermarks(2, 1)) {
             start(storage);
             write(storage, 1_000);

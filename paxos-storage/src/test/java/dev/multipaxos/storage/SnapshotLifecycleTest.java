@@ -78,7 +78,7 @@ class SnapshotLifecycleTest {
     }
 
     @Test
-    void commit_settle_and_dismiss_are_durable_when_they_return() throws Exception {
+    void committing_promoting_and_dismissing_a_snapshot_are_durable_when_the_call_returns() throws Exception {
         SnapshotStore.Id first = commitUnverified(10);
         assertThat(durable()).containsExactly("10.snap.trial");
         store().settle(first);
@@ -88,7 +88,7 @@ class SnapshotLifecycleTest {
     }
 
     @Test
-    void a_dismissal_that_could_not_be_made_durable_holds_unless_the_power_fails() throws Exception {
+    void a_dismissal_that_could_not_be_made_durable_stays_in_effect_unless_the_power_fails() throws Exception {
         SnapshotStore.Id id = commitUnverified(10);
         disk.directorySyncsFail = true;
         assertThatThrownBy(() -> store().dismiss(id, true)).isInstanceOf(StorageException.class);
@@ -113,7 +113,7 @@ class SnapshotLifecycleTest {
     }
 
     @Test
-    void a_settled_snapshot_replaces_the_previous_one() throws Exception {
+    void a_promoted_snapshot_replaces_the_previous_one() throws Exception {
         commitVerified(10);
         store().settle(commitUnverified(20));
         assertThat(kinds(disk)).containsExactly("20.snap");
@@ -141,8 +141,7 @@ class SnapshotLifecycleTest {
     }
 
     @Test
-    void an_unverified_snapshot_is_deleted_for_a_new_one_only_if_a_verified_one_is_known_to_be_intact()
-            throws Exception {
+    void a_new_snapshot_replaces_an_unverified_one_only_if_a_verified_one_is_known_to_be_intact() throws Exception {
         SnapshotStore.Id counts = commitVerified(10);
         commitUnverified(20);
         restart();

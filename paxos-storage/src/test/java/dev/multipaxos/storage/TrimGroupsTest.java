@@ -68,7 +68,7 @@ class TrimGroupsTest extends SmallSegments {
     }
 
     @Test
-    void the_bytes_to_keep_override_the_requests_of_all_groups_and_are_exact() throws Exception {
+    void the_keep_bytes_of_trim_groups_override_the_requests_of_all_groups_and_apply_exactly() throws Exception {
         write(1, 5);
         long behindTheFirst = storage.durablePosition() - start(1);
         storage.trim(1, 5, storage.durablePosition(), Long.MAX_VALUE);

@@ -59,7 +59,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void the_largest_of_the_latest_keep_requests_of_all_groups_applies() throws Exception {
+    void the_journal_keeps_the_most_bytes_that_any_group_requested_in_its_latest_trim() throws Exception {
         write(1, 9);
         long end = storage.durablePosition();
         storage.trim(2, 0, 0, Long.MAX_VALUE);

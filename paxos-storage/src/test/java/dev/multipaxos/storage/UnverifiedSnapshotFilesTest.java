@@ -142,7 +142,7 @@ class UnverifiedSnapshotFilesTest {
     }
 
     @Test
-    void a_snapshot_can_be_settled_or_dismissed_on_a_full_disk() throws Exception {
+    void a_snapshot_can_be_promoted_or_dismissed_on_a_full_disk() throws Exception {
         MemoryDisk full = new MemoryDisk();
         try (FileStorage used = Fixture.on(full)) {
             Fixture.start(used);

@@ -388,7 +388,7 @@ final class MemorySnapshots implements SnapshotStore {
         public Bytes read(long offset, int maxBytes) throws StorageException {
             if (offset < 0 || maxBytes < 1) {
                 throw new IllegalArgumentException(
-                        "offset " + offset + " must not be negative, bytes " + maxBytes + " must be positive");
+                        "offset " + offset + " must not be negative, and maxBytes " + maxBytes + " must be positive");
             }
             synchronized (MemorySnapshots.this) {
                 if (closed) {

@@ -22,8 +22,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "backup",
         sortOptions = false,
-        description = "Backs up the state of a running cluster from a healthy member. The backup contains every"
-                + " command that was acknowledged before it began; otherwise the command fails.",
+        description = "Backs up the state of a running cluster from a healthy member. The backup"
+                + " contains every command that was acknowledged before the backup began. If that"
+                + " cannot be confirmed, the backup fails.",
         footer = {
             "",
             "Example: paxos backup --at db1:7001,db2:7001 --to /backup/monday.paxos",

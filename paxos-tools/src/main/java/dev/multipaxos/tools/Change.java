@@ -47,7 +47,7 @@ final class Change {
     @Option(
             names = "--again",
             paramLabel = "CHANGE",
-            description = "the id of an earlier request for this change whose outcome is unknown")
+            description = "to retry a change whose outcome is unknown: the id of the earlier request")
     private @Nullable Long again;
 
     /** Requests a change and prints its progress until it completes. */

@@ -20,8 +20,8 @@ final class ChangeCommands {
             name = "add",
             sortOptions = false,
             abbreviateSynopsis = true,
-            description = "Adds nodes as members. Each node must already be running, started with join on an"
-                    + " empty directory.",
+            description = "Adds nodes as members. Each node must already be running, and must have been"
+                    + " started with join on an empty directory.",
             footer = {"", "Example: ${ROOT-COMMAND-NAME} members add 4 --at db1:7001,db2:7001"})
     static final class Add implements Callable<Integer> {
         @ParentCommand
@@ -70,8 +70,9 @@ final class ChangeCommands {
             name = "replace",
             sortOptions = false,
             abbreviateSynopsis = true,
-            description = "Replaces members with new nodes in one step. The members may be down. The new nodes"
-                    + " must already be running, started with join on an empty directory.",
+            description = "Replaces members with new nodes in one step. The old members do not have to be"
+                    + " running. The new nodes must already be running, and must have been started"
+                    + " with join on an empty directory.",
             footer = {
                 "",
                 "Example: ${ROOT-COMMAND-NAME} members replace 3 4 --at db1:7001,db2:7001",

@@ -21,20 +21,20 @@ import picocli.CommandLine.Option;
 @SuppressWarnings("FieldMayBeFinal") // picocli sets the options
 final class DumpCommand extends DirectoryCommand {
 
-    @Option(names = "--group", paramLabel = "N", description = "only records of this group; 0 means all")
+    @Option(names = "--group", paramLabel = "N", description = "print only the records of this group; 0 means all")
     private int group = 0;
 
     @Option(
             names = "--from",
             paramLabel = "SLOT",
-            description = "only records for this slot or a later one; 0 also includes records without a slot")
+            description = "print only the records for this slot or a later one; 0 also includes records without a slot")
     private long from = 0;
 
     @Option(
             names = "--to",
             paramLabel = "SLOT",
             defaultValue = "9223372036854775807",
-            description = "only records for this slot or an earlier one, and records without a slot")
+            description = "print only the records for this slot or an earlier one, and the records without a slot")
     private long to;
 
     @Option(names = "--values", description = "print the values in hexadecimal, in addition to their sizes")

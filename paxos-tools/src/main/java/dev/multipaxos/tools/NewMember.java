@@ -75,7 +75,7 @@ final class NewMember {
 
     @Option(
             names = "--allow-incomplete",
-            description = "if slots are missing or damaged, restore the earlier slots instead of failing")
+            description = "if slots are missing or damaged, restore the slots that precede them instead of failing")
     private boolean allowIncomplete;
 
     /**

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
             "Recovers a cluster that has permanently lost a majority of its members. Shows the contents of"
                     + " the surviving members' directories. With --to, creates a member of a new cluster from the"
                     + " best directory.",
-            "Data that only the lost members had is lost. If you can bring back a majority, do that"
+            "Data that existed only on the lost members cannot be recovered. If you can bring back a majority, do that"
                     + " instead, because it loses no data."
         },
         footer = {
@@ -105,7 +105,7 @@ final class RecoverCommand implements Callable<Integer> {
                             : ", DAMAGED in " + survivingReplica.damaged() + " places: see 'paxos verify'"));
         }
         output.line("The best source is node " + best.node() + ". Commands acknowledged after " + best.time()
-                + " may be lost if only members that are not listed here had them");
+                + " may be lost if they were stored only on members that are not listed here");
         output.line("To recover from it, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each member of"
                 + " a new cluster");
     }

@@ -98,7 +98,8 @@ final class RestoreCommand implements Callable<Integer> {
                     + ", " + layout);
             restoration.warnings().forEach(warning -> output.line("WARNING: " + warning));
             if (!restoration.shortfall().isEmpty()) {
-                output.line("INCOMPLETE: " + restoration.shortfall() + ". A restore needs --allow-incomplete");
+                output.line(
+                        "INCOMPLETE: " + restoration.shortfall() + ". To restore it anyway, add --allow-incomplete");
             }
             output.line("To restore this backup, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each"
                     + " member of a new cluster");

@@ -30,7 +30,7 @@ final class SafeToStopCommand implements Callable<Integer> {
             paramLabel = "MEMBER",
             split = ",",
             description =
-                    "the ids of the members to stop; if omitted, each individual member must be safe to" + " stop")
+                    "the ids of the members to stop; if omitted, the command checks that any one member can be stopped")
     private List<Integer> members = List.of();
 
     @Mixin
@@ -89,7 +89,7 @@ final class SafeToStopCommand implements Callable<Integer> {
                     .toList();
             StopSafety safety = StopSafety.of(running);
             if (!safety.isSafeToStop(id)) {
-                unsafe.put(id, safety.unsafe().getOrDefault(id, "no status confirms the current membership"));
+                unsafe.put(id, safety.unsafe().getOrDefault(id, "no member's status confirms the current membership"));
             }
         }
         return unsafe;

@@ -33,7 +33,7 @@ final class VerifyCommand extends DirectoryCommand {
         } else if (!Files.exists(directory())) {
             throw wrong(directory() + " is not a directory or a backup file: it does not exist");
         } else if (requireEncryption) {
-            throw wrong("--require-encryption is for backups; 'inspect' lists the keys that a storage needs");
+            throw wrong("--require-encryption is for backups; 'inspect' lists the keys that a storage directory needs");
         }
         return super.call();
     }

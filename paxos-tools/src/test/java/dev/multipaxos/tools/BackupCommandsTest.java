@@ -143,7 +143,7 @@ class BackupCommandsTest {
     }
 
     @Test
-    void an_encrypted_backup_is_private_is_verified_and_restores_only_with_its_key() throws IOException {
+    void an_encrypted_backup_is_private_and_verifiable_and_can_be_restored_only_with_its_key() throws IOException {
         String file = path(directory.resolve("monday.paxos"));
         String keys = path(Files.writeString(directory.resolve("keys"), "2026 " + "0123456789abcdef".repeat(4)));
         try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory).startAll()) {

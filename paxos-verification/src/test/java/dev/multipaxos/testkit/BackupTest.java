@@ -395,8 +395,7 @@ class BackupTest {
     }
 
     @Test
-    void a_directory_is_not_continued_from_a_cluster_that_was_bootstrapped_again_at_the_same_address()
-            throws Exception {
+    void a_continuous_backup_refuses_a_cluster_that_was_bootstrapped_again_at_the_same_address() throws Exception {
         Membership alone = members(1);
         List<String> seed = List.of(alone.members().get(0).address());
         Path first = root.resolve("first");

@@ -189,7 +189,7 @@ class BootstrapCorrectionTest {
      * vote too.
      */
     @Test
-    void a_member_that_reverts_to_a_member_list_remembers_the_storages_that_it_pinned_under_it() {
+    void a_member_that_reverts_to_a_member_list_remembers_the_storage_ids_recorded_under_that_list() {
         for (int count : new int[] {3, 5}) {
             Membership list = members(count, 7_000);
             PaxosNode<Long, Long> one = start(1, list);
@@ -228,7 +228,7 @@ class BootstrapCorrectionTest {
      * belongs.
      */
     @Test
-    void a_storage_pinned_by_an_earlier_version_stays_pinned_after_a_reverted_correction() throws Exception {
+    void a_storage_id_recorded_by_an_earlier_version_is_kept_after_a_correction_is_reverted() throws Exception {
         Membership list = members(3, 7_000);
         MemoryStorage disk = new MemoryStorage();
         disks.put(1, disk);
@@ -252,7 +252,7 @@ class BootstrapCorrectionTest {
      * that covers some of them, and the pinned storage ids of two peers.
      */
     @Test
-    void a_directory_of_an_earlier_version_opens_with_its_snapshot_and_pinned_peers(@TempDir Path place)
+    void a_directory_of_an_earlier_version_opens_with_its_snapshot_and_the_storage_ids_of_its_peers(@TempDir Path place)
             throws Exception {
         Path stored = Path.of(Objects.requireNonNull(getClass().getResource("/earlier-version/node-1"))
                 .toURI());
@@ -275,7 +275,7 @@ class BootstrapCorrectionTest {
     }
 
     @Test
-    void a_storage_pinned_under_a_wrong_member_list_is_ignored_under_the_corrected_list() {
+    void a_storage_id_recorded_under_a_wrong_member_list_is_ignored_under_the_corrected_list() {
         Membership wrong = members(3, 7_100);
         PaxosNode<Long, Long> one = start(1, wrong);
         start(2, wrong, new MemoryStorage()); // A different machine has that address.

@@ -38,7 +38,7 @@ class CheckStopSafetyTest {
     }
 
     @Test
-    void no_other_member_may_be_stopped_until_a_stopped_one_is_back() {
+    void no_other_member_is_safe_to_stop_until_the_stopped_member_is_back() {
         cluster.node(3).close();
         assertThat(check(1).isSafe()).isFalse();
         assertThat(check(2).unavailable()).containsEntry(3, "it does not respond");

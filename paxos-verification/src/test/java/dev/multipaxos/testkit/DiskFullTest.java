@@ -54,7 +54,7 @@ class DiskFullTest {
                         PaxosException.DiskFull.class,
                         e -> assertThat(e.mayHaveBeenApplied()).isFalse())
                 .hasMessageContaining("1000 bytes are left")
-                .hasMessageContaining("free space");
+                .hasMessageContaining("free up disk space");
     }
 
     private static long read(Cluster cluster, int id) {

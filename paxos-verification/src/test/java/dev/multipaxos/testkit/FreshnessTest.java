@@ -53,7 +53,7 @@ class FreshnessTest {
                     .cause()
                     .isInstanceOf(PaxosException.Unavailable.class)
                     .hasMessageContaining("has only executed up to slot ")
-                    .hasMessageContaining("the bookmark names slot " + far.slot());
+                    .hasMessageContaining("the bookmark requires slot " + far.slot());
         }
     }
 

@@ -53,7 +53,7 @@ class IdentityTest {
     // ---- the first start
 
     @Test
-    void the_first_start_of_three_needs_all_three_once() {
+    void a_cluster_of_three_needs_all_members_only_for_its_first_start() {
         try (Cluster cluster = new Cluster(3)) {
             PaxosNode<Long, Long> one = cluster.start(1);
             PaxosNode<Long, Long> two = cluster.start(2);
@@ -82,7 +82,7 @@ class IdentityTest {
     }
 
     @Test
-    void the_first_start_of_five_needs_four() {
+    void a_cluster_of_five_needs_four_members_for_its_first_start() {
         try (Cluster cluster = new Cluster(5)) {
             PaxosNode<Long, Long> one = cluster.start(1);
             cluster.start(2);

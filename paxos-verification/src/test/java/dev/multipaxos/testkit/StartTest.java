@@ -81,7 +81,7 @@ class StartTest {
             assertThatThrownBy(() -> node().storage(storage).start())
                     .isInstanceOf(StartFailed.class)
                     .hasMessageContaining("IN_USE")
-                    .hasMessageContaining("Close that one first");
+                    .hasMessageContaining("Close that process or node first");
             assertThatThrownBy(() -> node().start())
                     .isInstanceOf(StartFailed.class)
                     .hasMessageContaining("IN_USE");

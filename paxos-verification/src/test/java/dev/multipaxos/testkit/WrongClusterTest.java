@@ -207,7 +207,7 @@ class WrongClusterTest {
     }
 
     @Test
-    void a_copy_made_before_a_single_member_added_others_acknowledges_no_command() throws IOException {
+    void a_directory_copied_before_the_cluster_grew_from_one_member_acknowledges_no_command() throws IOException {
         try (PaxosNode<Long, Long> alone = nodes.member("1", 1, new Counter())) {
             alone.propose(1L).join();
         }

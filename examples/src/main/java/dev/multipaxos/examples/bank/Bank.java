@@ -72,7 +72,7 @@ public final class Bank implements Callable<Integer> {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
                     "--seconds " + seconds + " must be more than " + STARTED_AFTER + ", and --clients " + clients
-                            + " 1 to 1000");
+                            + " must be 1 to 1000");
         }
         PrintWriter out = spec.commandLine().getOut();
         Path directory = DataDirectory.make(dir, "bank-");

@@ -86,7 +86,7 @@ final class Connection {
                         Kv.UNAVAILABLE,
                         failure.mayHaveBeenApplied()
                                 ? "it is not known whether this was written: " + failure.getMessage()
-                                        + "; get the key to find out"
+                                        + "; read the key to find out"
                                 : "nothing was read or written: " + failure.getMessage() + "; are the servers "
                                         + String.join(", ", servers) + " running?");
             }

@@ -19,7 +19,7 @@ import picocli.CommandLine.ScopeType;
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             "0:success",
-            "1:the key is absent or not as expected, or another kind of command failed",
+            "1:the key is absent or not in the expected state, or the command failed for another reason",
             "2:the command line or the configuration is invalid",
             "3:no server responded, or the outcome of a write is unknown"
         },

@@ -101,8 +101,9 @@ final class KvServer implements Callable<Integer> {
             names = "--page",
             split = ",",
             paramLabel = "[HOST:]PORT",
-            description = "Serve a live status page at this address, on loopback only unless a host is given."
-                    + " Further addresses name the pages of other servers, which this page also shows.")
+            description = "Serve a live status page at this address, on loopback only unless a host is"
+                    + " given. Any further addresses are the status pages of other servers; this page"
+                    + " then shows those servers too.")
     private List<String> page = List.of();
 
     @Option(

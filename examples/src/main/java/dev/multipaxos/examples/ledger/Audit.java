@@ -42,8 +42,9 @@ final class Audit {
                     closing.counters().values().stream().mapToLong(one -> one).sum();
             out.printf(
                     Locale.ROOT,
-                    "%,d transfers were acknowledged, and each is there once; without effect: %d%nin flight"
-                            + " at a kill: %d; outcome unknown: %d; of those, committed: %d%n",
+                    "%,d transfers were acknowledged, and each is there once; %d failed without"
+                            + " effect%n%d were in flight when their client was killed, and %d had an unknown"
+                            + " outcome; %d of these two kinds were committed%n",
                     tally.count(Step.ACKNOWLEDGED),
                     tally.count(Step.FAILED),
                     tally.open(),

@@ -33,7 +33,8 @@ final class Books {
         public String toString() {
             return addsUp()
                     ? String.format(Locale.ROOT, "%,d", money)
-                    : String.format(Locale.ROOT, "%,d in %,d accounts, the lowest at %,d", money, accounts, lowest);
+                    : String.format(
+                            Locale.ROOT, "%,d in %,d accounts, with a lowest balance of %,d", money, accounts, lowest);
         }
     }
 

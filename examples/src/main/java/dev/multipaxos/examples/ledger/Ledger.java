@@ -112,13 +112,14 @@ public final class Ledger implements Callable<Integer> {
                     books.open();
                     return true;
                 });
-                out.println("Each line shows the total from a view and the leader of each range in key order; ["
-                        + " ] marks the hot account's range, and * a range that is splitting");
+                out.println("Each line shows the total balance, read from a view, and then the leader of"
+                        + " each range in key order; [ ] marks the hot account's range, and * marks a"
+                        + " range that is splitting");
                 ledgerMonitor.start();
                 new LedgerScenario(processes, ledgerMonitor, conditionPoller, out).runFor(seconds);
             }
             ledgerMonitor.check();
-            out.println("all " + ledgerMonitor.views() + " views have added up");
+            out.println("all " + ledgerMonitor.views() + " views showed the correct total");
             return new Audit(client, conditionPoller, out).run(books, processes.tally());
         }
     }

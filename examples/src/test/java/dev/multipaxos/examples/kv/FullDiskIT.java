@@ -53,7 +53,7 @@ class FullDiskIT {
     }
 
     @Test
-    void writes_resume_after_all_disks_were_full_and_are_freed() throws IOException {
+    void writes_resume_when_space_is_freed_after_all_disks_were_full() throws IOException {
         try (SmallFileSystem first = SmallFileSystem.mount(cluster.data(1), FILE_SYSTEM_MIB);
                 SmallFileSystem second = SmallFileSystem.mount(cluster.data(2), FILE_SYSTEM_MIB);
                 SmallFileSystem third = SmallFileSystem.mount(cluster.data(3), FILE_SYSTEM_MIB)) {

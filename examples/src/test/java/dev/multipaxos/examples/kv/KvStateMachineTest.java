@@ -167,7 +167,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void a_query_in_the_log_and_a_write_as_a_read_are_refused() {
+    void a_query_passed_to_apply_and_a_write_passed_to_query_are_refused() {
         assertThat(apply(new Get("a"))).isInstanceOf(KvAnswer.Refused.class);
         assertThat(store.query(new Put("a", "1"))).isInstanceOf(KvAnswer.Refused.class);
         assertThat(status(store).keys()).isZero();

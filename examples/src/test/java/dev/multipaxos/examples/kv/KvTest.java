@@ -20,7 +20,7 @@ class KvTest {
     }
 
     @Test
-    void help_names_every_command() {
+    void help_lists_every_command() {
         assertThat(run("--help")).isEqualTo(Kv.OK);
         assertThat(out.toString())
                 .contains(

@@ -48,7 +48,7 @@ class OldLeaderIT {
     }
 
     @Test
-    void a_leader_that_was_paused_during_its_replacement_returns_no_stale_value() {
+    void a_leader_that_was_replaced_while_it_was_paused_returns_no_stale_value() {
         int old = cluster.start();
         try (PaxosClient<KvCommand, KvAnswer> toOld = cluster.client(KvCluster.TIMEOUT, old)) {
             put(old, "old");

@@ -28,7 +28,7 @@ class LockServiceTest {
     }
 
     @Test
-    void waiters_are_served_in_order_and_the_numbers_of_a_lock_only_increase() {
+    void waiters_are_served_in_order_and_their_numbers_only_increase() {
         long ann = ask(7, Kind.ENTER, "lock/a", 0).number();
         long bob = ask(8, Kind.ENTER, "lock/a", 0).number();
         long eve = ask(9, Kind.ENTER, "lock/a", 0).number();

@@ -154,7 +154,7 @@ class LocksIT {
     }
 
     @Test
-    void when_the_leader_closes_its_client_the_next_one_leads() throws Exception {
+    void the_next_client_gets_the_leader_latch_when_its_holder_closes() throws Exception {
         PaxosClient<Request, Reply> ann = client();
         LeaderLatch first = new LeaderLatch(ann, "nightly job");
         assertThat(first.await(LONG)).isTrue();

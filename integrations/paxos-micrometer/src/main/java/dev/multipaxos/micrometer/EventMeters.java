@@ -67,8 +67,8 @@ final class EventMeters implements NodeMeter {
     private static Counter transfers(MeterSet meterSet, String end) {
         return meterSet.counter(
                 "paxos.snapshot.transfers",
-                "Number of snapshot transfers to or from the node; end is whole for success and broken for"
-                        + " failure",
+                "Number of snapshot transfers to or from the node; the tag 'end' is 'whole' for"
+                        + " a success and 'broken' for a failure",
                 Tags.of("end", end));
     }
 

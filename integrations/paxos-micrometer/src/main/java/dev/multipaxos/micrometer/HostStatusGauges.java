@@ -30,7 +30,11 @@ final class HostStatusGauges {
     }
 
     void register() {
-        gauge("paxos.host.running", null, "1 until the host has stopped or was closed", s -> s.running() ? 1 : 0);
+        gauge(
+                "paxos.host.running",
+                null,
+                "1 while the host is running; 0 after it has stopped or been closed",
+                s -> s.running() ? 1 : 0);
         gauge(
                 "paxos.host.hosts",
                 null,
@@ -61,7 +65,7 @@ final class HostStatusGauges {
         gauge(
                 "paxos.host.leaderless",
                 "seconds",
-                "Longest time for which a currently leaderless group has had no known leader",
+                "Longest time without a known leader, among the groups that currently have none",
                 s -> s.leaderlessFor().toMillis() / 1e3);
         gauge("paxos.host.calls.pending", null, "Number of pending requests", HostStatus::pendingCalls);
         gauge(

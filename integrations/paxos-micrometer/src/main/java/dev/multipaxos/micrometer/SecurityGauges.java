@@ -20,7 +20,7 @@ final class SecurityGauges {
         meterSet.gauge(
                 prefix + "files.unencrypted",
                 null,
-                "Number of files in clear text in a storage that has a key",
+                "Number of files that are in clear text although an encryption key is configured",
                 Tags.empty(),
                 () -> status.get().encryption().unencryptedFiles());
         meterSet.gauge(

@@ -46,10 +46,10 @@ final class StatusGauges {
         Meter before = meterSet.evict("paxos.role", Tags.of("role", MeterSet.tagValue(Role.STOPPED)));
         if (before instanceof Gauge stopped && stopped.value() == 0) {
             LOG.warn(
-                    "the metrics of node {} replace metrics with the same tags whose node is still running."
-                            + " If that node belongs to another cluster, give each cluster its own tag, as in new"
-                            + " PaxosMetrics(node, Tags.of(\"cluster\", \"orders\")); if it is the same node, bind it"
-                            + " only once",
+                    "the metrics of node {} replace those of a running node, because both have the"
+                            + " same tags. If the running node belongs to another cluster, give each cluster"
+                            + " its own tag, as in new PaxosMetrics(node, Tags.of(\"cluster\", \"orders\"));"
+                            + " if it is the same node, bind it only once",
                     node.status().node());
         }
         for (Role role : Role.values()) {
@@ -123,7 +123,7 @@ final class StatusGauges {
         gauge(
                 "paxos.lag.time",
                 "seconds",
-                "Age of the last applied slot while later slots are chosen; otherwise 0",
+                "Age of the last applied slot if later slots are already chosen; otherwise 0",
                 StatusGauges::lagSeconds);
         gauge(
                 "paxos.log.time",

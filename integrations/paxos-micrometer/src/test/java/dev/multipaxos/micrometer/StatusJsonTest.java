@@ -60,7 +60,7 @@ class StatusJsonTest {
 
     @Test
     @SuppressWarnings("deprecation") // Calls the constructor of the earlier record.
-    void a_node_status_has_the_properties_and_values_of_the_earlier_record() {
+    void a_node_status_gives_the_same_json_as_the_record_class_of_an_earlier_version() {
         Ballot ballot = new Ballot(4, 3);
         Instant time = Instant.ofEpochSecond(9);
         List<SnapshotTransfer> transfers = List.of(new SnapshotTransfer(1, 2, 3, 4, 5));

@@ -254,7 +254,8 @@ public final class PendingProposals {
                     call.submissions() == 0
                             ? new PaxosException.NotExecuted("the command was refused: " + refused.why())
                             : new PaxosException.OutcomeUnknown(
-                                    "a copy of the command was refused, another may be executed: " + refused.why()));
+                                    "one copy of the command was refused, but another copy may be executed: "
+                                            + refused.why()));
         }
     }
 

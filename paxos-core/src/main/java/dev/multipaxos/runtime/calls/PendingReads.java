@@ -299,7 +299,7 @@ public final class PendingReads {
     private String lagMessage(ReadTask read) {
         return "this node has only executed up to slot " + apply.executedUpTo() + ", which is not far enough"
                 + (read.terms().afterSlot() > apply.executedUpTo()
-                        ? ": the bookmark names slot " + read.terms().afterSlot()
+                        ? ": the bookmark requires slot " + read.terms().afterSlot()
                         : "");
     }
 

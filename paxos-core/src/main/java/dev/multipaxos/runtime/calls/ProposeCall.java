@@ -262,10 +262,10 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
                             + " now or later"));
         } else {
             fail(new PaxosException.Unavailable(
-                    "the deadline passed while the command waited for a leader to accept it; it was not"
-                            + " executed and will not be (a leader needs a majority of the members, and the first"
-                            + " start of a cluster of nodes waits for its initial members:"
-                            + " NodeStatus.membership().awaitedFounders())"));
+                    "the deadline passed while the command waited for a leader to accept it; it was"
+                            + " not executed and will not be (a leader needs a majority of the members, and"
+                            + " at its first start a PaxosNode cluster also waits for its initial members:"
+                            + " see NodeStatus.membership().awaitedFounders())"));
         }
     }
 }

@@ -75,8 +75,8 @@ public record BuildFingerprint(long id, boolean isKnown) {
             return new BuildFingerprint(id, true);
         } catch (IOException | RuntimeException | URISyntaxException e) {
             LOG.info(
-                    "cannot determine which classes this process runs, so it will not stop if its results"
-                            + " diverge: {}",
+                    "cannot determine which classes this process runs, so this member will not stop"
+                            + " if its results diverge from those of other members: {}",
                     e.toString());
             return new BuildFingerprint(crc(java + version), false);
         }

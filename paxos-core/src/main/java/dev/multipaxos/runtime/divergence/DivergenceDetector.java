@@ -199,7 +199,10 @@ public final class DivergenceDetector {
         }
         Difference difference = new Difference(part, own, digestGroups, round);
         if (agrees) {
-            report(difference, "Members that differ from the majority stop, or log why they continue", nowNanos);
+            report(
+                    difference,
+                    "Each member that differs from the majority either stops or logs why it" + " continues",
+                    nowNanos);
         } else if (most == null) {
             report(difference, "No majority agrees, so no member stops", nowNanos);
         } else if (program.isKnown() && agreed.contains(part)) {
@@ -212,8 +215,8 @@ public final class DivergenceDetector {
                     difference,
                     "Node " + self + " continues although the majority disagrees with it, because "
                             + (program.isKnown()
-                                    ? "it has not agreed with them at any time since it was started"
-                                    : "it is not known whether they run the same classes"),
+                                    ? "it has not agreed with the majority at any time since it was started"
+                                    : "it is not known whether the other members run the same classes"),
                     nowNanos);
         }
     }

@@ -52,7 +52,7 @@ public final class CallFuture<T> extends CompletableFuture<T> {
 
     private void checkWait() {
         if (!isDone() && endsHere.getAsBoolean()) {
-            throw new IllegalStateException("a call of a node would never end: it is awaited on "
+            throw new IllegalStateException("this call to a node would never complete: it is awaited on "
                     + Thread.currentThread().getName()
                     + ", the thread that must complete it. Chain the next step (thenCompose, thenAccept), or"
                     + " wait on another thread (thenAcceptAsync, whenCompleteAsync)");

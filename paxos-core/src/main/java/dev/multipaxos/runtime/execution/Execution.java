@@ -103,7 +103,7 @@ public final class Execution<C, R> implements SlotExecution {
         Thread.interrupted();
         if (slot < DurableStateMachine.EXISTING_DATA || (slot <= 0 && !entries.isEmpty())) {
             throw new IOException("the state machine's store is inconsistent: it reports slot " + slot + ", with "
-                    + entries.size() + " entries of the library");
+                    + entries.size() + " library entries");
         }
         identity.storeOpened(slot, entries);
         sessions.restore(members.restore(levels.restore(entries)));
@@ -259,8 +259,9 @@ public final class Execution<C, R> implements SlotExecution {
         } catch (Throwable thrown) {
             throw new IllegalStateException(
                     "apply threw at " + named(at, command) + ": " + thrown + ". " + remedy(thrown)
-                            + "correct apply on all members so that it returns a result for this command, a rejection"
-                            + " if necessary, and restart them: the command is executed again, and nothing is lost",
+                            + "correct apply on all members so that it returns a result for this command (a"
+                            + " rejection, if necessary), and restart the members: the command is then"
+                            + " executed again, and nothing is lost",
                     thrown);
         }
         if (!watches.isEmpty()) {
@@ -314,8 +315,10 @@ public final class Execution<C, R> implements SlotExecution {
             return replaced + "If that does not help, ";
         }
         return thrown instanceof VirtualMachineError
-                ? "If the node lacks memory or stack, start it again with more (-Xmx, -Xss). Otherwise "
-                : "Other members that run the same code also stop at this command, and so does every" + " restart: ";
+                ? "If the node lacks memory or stack, start it again with a larger heap or stack"
+                        + " (-Xmx, -Xss). Otherwise "
+                : "Other members that run the same code also stop at this command, and they stop"
+                        + " there again after every restart: ";
     }
 
     private static String named(StateMachine.Context at, CommandReader command) {

@@ -74,7 +74,7 @@ public final class SnapshotInput extends InputStream {
         next += piece.length();
         at = 0;
         if (piece.length() == 0 && ++ends > ENDS_MAX) {
-            throw new EOFException("the snapshot is read repeatedly after its end");
+            throw new EOFException("there were repeated attempts to read past the end of the snapshot");
         }
         return piece.length() > 0;
     }

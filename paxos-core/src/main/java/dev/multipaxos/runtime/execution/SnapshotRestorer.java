@@ -168,12 +168,13 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
                 "`restore` failed on the snapshot of slot " + id.slot() + " after " + position + " of " + id.bytes()
                         + " bytes: " + cause + ". " + replaced
                         + (replaced.isEmpty() ? "Either" : "If that does not help, either")
-                        + " it does not read the format that `writeTo` writes, or `writeTo` did not write all data:"
-                        + " if it wraps the stream, in a BufferedOutputStream for instance, it must call flush() at"
-                        + " the end. Correct that, and start the node again with a new state machine. "
+                        + " `restore` does not read the format that `writeTo` writes, or `writeTo` did"
+                        + " not write all data: if `writeTo` wraps the stream, in a BufferedOutputStream"
+                        + " for instance, it must call flush() at the end. Correct that, and start the"
+                        + " node again with a new state machine. "
                         + (isDismissed
-                                ? "The next start skips this snapshot: the previous snapshot and the log after it hold the"
-                                        + " complete state"
+                                ? "The next start skips this snapshot: the previous snapshot and the log after it"
+                                        + " hold the complete state"
                                 : "The snapshot is kept, and the next start reads it again"),
                 failure);
     }
@@ -212,7 +213,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
     private SnapshotPart.Header readHeader(SnapshotStore.Id id, InputStream in) throws IOException {
         SnapshotPart.Header header = SnapshotCodec.readHeader(in);
         if (header.slot() != id.slot()) {
-            throw bad(id, "its header names slot " + header.slot(), null);
+            throw bad(id, "its header specifies slot " + header.slot(), null);
         }
         long own = execution.identity().instanceId();
         if (InstanceId.differ(header.instanceId(), own)) {

@@ -95,8 +95,8 @@ final class KeyRotation {
 
     private void rewrite() throws StorageException {
         if (storage.space().isFull()) {
-            throw new PaxosException.Unavailable(
-                    "node " + node + " cannot finish the key rotation, because its disk is full. Free space first");
+            throw new PaxosException.Unavailable("node " + node
+                    + " cannot finish the key rotation, because its disk is full. Free up disk space" + " first");
         }
         trimJournal.get().join();
         storage.reencryptSnapshots();
@@ -133,8 +133,10 @@ final class KeyRotation {
             return new PaxosException.Unavailable("node " + node + " did not finish the key rotation in time: "
                     + storage.encryption() + ". Keep the old keys. "
                     + (isWitness
-                            ? "A witness needs a recent snapshot of the leader: take one there, and try again"
-                            : "Try again with a longer deadline; if the cluster is idle, propose a command first"));
+                            ? "A witness needs a recent snapshot from the leader: take a snapshot on the"
+                                    + " leader, and try again"
+                            : "Try again with a longer deadline; if the cluster is idle, propose a command"
+                                    + " first"));
         }
         return failure;
     }

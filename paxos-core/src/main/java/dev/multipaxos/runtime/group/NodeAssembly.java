@@ -428,7 +428,7 @@ public final class NodeAssembly {
     private void awaitLeases(long nanos) {
         if (nanos > 0) {
             LOG.info(
-                    "node {} takes part in no election for {} ms, until earlier leases have expired",
+                    "node {} will not take part in elections for {} ms, until earlier leases have expired",
                     node,
                     nanos / 1_000_000);
             driver.handle(new Input.AwaitLeases(nanos));

@@ -206,7 +206,7 @@ public final class NodeThreads {
             storage.run();
             return;
         }
-        LOG.info("node {} keeps its storage locked until {} have ended", node, touching);
+        LOG.info("node {} keeps its storage locked until the threads {} have ended", node, touching);
         Thread later = new Thread(
                 () -> {
                     while (touching.stream().anyMatch(Thread::isAlive)) {

@@ -127,7 +127,8 @@ final class GroupReconciler {
             }
             // The group was placed here before the catalog learned which types this host supports since its latest
             // start.
-            LOG.atLevel(host.herald().level(Level.WARN)).log("{}, or move the group. It does not run here", missing);
+            LOG.atLevel(host.herald().level(Level.WARN))
+                    .log("{}, or move the group. The group is not running on this host", missing);
             return;
         }
         HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, type, entry, own);

@@ -114,8 +114,8 @@ public final class HostCalls {
                     .filter(id -> id != from && reachableHosts().contains(id))
                     .toList();
             if (others.size() < entry.quorums().phase1()) {
-                throw new PaxosException.NotExecuted("host " + from + " does not delete group \"" + name
-                        + "\": of its hosts " + entry.hosts() + ", the only other reachable ones are " + others
+                throw new PaxosException.NotExecuted("host " + from + " refuses to delete its replica of group \""
+                        + name + "\": of its hosts " + entry.hosts() + ", the only other reachable ones are " + others
                         + ", which are not a majority. Bring the others back first");
             }
         }
@@ -149,7 +149,7 @@ public final class HostCalls {
                         () -> isGone(id),
                         MOVE_DEADLINE,
                         () -> catalog.leaving(id) + " groups have yet to leave host " + id
-                                + ": each needs a majority of its hosts and its new host")));
+                                + ": to move, a group needs its new host and a majority of its current hosts")));
     }
 
     /** A host that retires itself may learn of its removal from its peers before it reads the removal in the log. */
@@ -170,8 +170,9 @@ public final class HostCalls {
                         moves,
                         () -> catalog.moves() == 0,
                         MOVE_DEADLINE,
-                        () -> catalog.moves() + " moves are still in progress: each needs a majority of its"
-                                + " group's hosts and the new host")));
+                        () -> catalog.moves()
+                                + " moves are still in progress: each move needs the new host and a majority of"
+                                + " the group's hosts")));
     }
 
     private List<Integer> hosts() {
@@ -280,7 +281,7 @@ public final class HostCalls {
             return new PaxosException.NotHere("there is no group \"" + name + "\": create it first", List.of());
         } else if (!entry.type().equals(type.name())) {
             return new PaxosException.NotHere(
-                    "group \"" + name + "\" is of type \"" + entry.type() + "\", and not of " + type, List.of());
+                    "group \"" + name + "\" is of type \"" + entry.type() + "\", not of " + type, List.of());
         }
         return new PaxosException.NotHere(
                 "group \"" + name + "\" runs on hosts " + entry.hosts() + ", and this is host " + host.self(),

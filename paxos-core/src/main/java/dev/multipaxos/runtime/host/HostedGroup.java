@@ -260,9 +260,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         stop(cause);
         NodeLog.setLogContext(this);
         LOG.error(
-                "stopped on host {}; the other groups continue. Restarting the host retries the group. If"
-                        + " the group works on a majority of its hosts without this one, move({}, {}) rebuilds the"
-                        + " replica from them",
+                "stopped on host {}; the other groups continue. Restarting the host retries the"
+                        + " group. If the group's other hosts form a working majority, move({}, {})"
+                        + " rebuilds this replica from them",
                 own.host(),
                 own.host(),
                 own.host(),

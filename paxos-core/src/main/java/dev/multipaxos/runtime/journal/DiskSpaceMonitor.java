@@ -40,14 +40,14 @@ public final class DiskSpaceMonitor {
                 LOG.info("node {}: the disk has enough free space again, {} bytes", node, space.usableBytes());
             case LOW ->
                 LOG.warn(
-                        "node {}: the disk is low on space, {} bytes are left{}; free space",
+                        "node {}: the disk is low on space, {} bytes are left{}; free up disk space",
                         node,
                         space.usableBytes(),
                         reason());
             case FULL ->
                 LOG.warn(
                         "node {}: the disk is nearly full, {} bytes are left{}: the node accepts no values"
-                                + " and does not lead until space is available; free space",
+                                + " and does not lead until space is available; free up disk space",
                         node,
                         space.usableBytes(),
                         reason());
@@ -77,7 +77,7 @@ public final class DiskSpaceMonitor {
 
     /** {@return the exception for a command that is rejected because the disk is full} */
     public PaxosException refusal() {
-        return new PaxosException.DiskFull(
-                problem() + ". The command was rejected: propose it at another member, or free space on this one");
+        return new PaxosException.DiskFull(problem()
+                + ". The command was rejected: propose it at another member, or free up disk" + " space on this one");
     }
 }

@@ -272,16 +272,17 @@ public final class LogClock {
                         log);
             case FAR_AHEAD ->
                 LOG.warn(
-                        "this machine's clock shows {}, but log time is {}: that is too far behind to catch"
-                                + " up, so log time continues from there. If the clock is wrong, correct it; if it is"
-                                + " right, stop all members and start them again",
+                        "this machine's clock shows {}, but log time is {}: log time is too far behind"
+                                + " to catch up, so it continues from its current value. If the clock is wrong,"
+                                + " correct it; if the clock is right, stop all members and start them again",
                         clock,
                         log);
             case BEHIND ->
                 LOG.warn(
-                        "this machine's clock shows {}, but log time is already {}: log time continues from"
-                                + " there, 10% slower, until the clock has caught up. If the clock is wrong, correct"
-                                + " it; if it is right, another member's clock is or was ahead: correct that one",
+                        "this machine's clock shows {}, but log time is already {}: log time continues"
+                                + " from that value and runs 10% slower until the clock has caught up. If the"
+                                + " clock is wrong, correct it; if it is right, another member's clock is or was"
+                                + " ahead: correct that member's clock",
                         clock, log);
         }
     }

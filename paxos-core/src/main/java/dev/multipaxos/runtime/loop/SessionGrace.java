@@ -254,8 +254,9 @@ public final class SessionGrace {
             return new Rounds(ids, 0, beginMillis, endMillis);
         }
         LOG.warn(
-                "after an outage of {} minutes only the {} most recently used of {} sessions are renewed, and the others"
-                        + " expire: no more fit into one batch (Limits.batchBytes, Limits.valueBytes)",
+                "after an outage of {} minutes only the {} most recently used of {} sessions"
+                        + " are renewed, and the others expire: one batch cannot hold more renewals"
+                        + " (Limits.batchBytes, Limits.valueBytes)",
                 TimeUnit.MILLISECONDS.toMinutes(endMillis - beginMillis),
                 idsPerBatch,
                 ids.size());

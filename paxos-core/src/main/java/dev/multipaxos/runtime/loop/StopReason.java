@@ -22,7 +22,7 @@ public record StopReason(int node, @Nullable Throwable cause) {
         String message = cause == null
                 ? "node " + node + " is closed; " + outcome
                 : "node " + node + " has stopped: " + reason() + "; " + outcome
-                        + "; use another member, and deal with the cause before this one is started again";
+                        + "; use another member, and fix the cause before you restart this node";
         return new PaxosException.NodeStopped(message, cause, left);
     }
 

@@ -202,7 +202,8 @@ public final class MemberChanges implements MembershipHandler {
         if (!isFirst(changeRequest)) {
             return waiting(changeRequest, 0, 0, "another membership change is ahead of this one");
         } else if (!register.isSettled()) {
-            return waiting(changeRequest, 0, 0, "the change of slot " + register.version() + " is not settled yet");
+            return waiting(
+                    changeRequest, 0, 0, "the membership change in slot " + register.version() + " is not settled yet");
         }
         return propose(register, changeRequest);
     }
@@ -229,8 +230,9 @@ public final class MemberChanges implements MembershipHandler {
     /** Returns why a request can never take effect, or null if it can. */
     private @Nullable String problem(Register register, ChangeRequest changeRequest) {
         if (register.mayHaveForgotten(changeRequest.base())) {
-            return "too many changes have followed since this one was first requested, so it is unknown"
-                    + " whether it took effect: check the members, and request another change if necessary";
+            return "too many other changes have been made since this change was first requested,"
+                    + " so it is unknown whether this change took effect: check the members, and"
+                    + " request another change if necessary";
         }
         for (int node : changeRequest.removed()) {
             if (!register.members().contains(node)) {
@@ -272,9 +274,9 @@ public final class MemberChanges implements MembershipHandler {
                 && settings.joinConfig() == null
                 && identity.isFounder(identity.node())) {
             return "node " + identity.node()
-                    + " bootstrapped the cluster alone, so the same start with an empty directory would"
-                    + " bootstrap a second cluster beside the other members. Restart it on its current"
-                    + " directory with join(…) instead of member(…), and repeat the request";
+                    + " bootstrapped the cluster alone, so starting it in the same way on an empty"
+                    + " directory would bootstrap a second cluster beside the other members. Restart"
+                    + " it on its current directory with join(…) instead of member(…), and repeat the" + " request";
         }
         return null;
     }

@@ -106,8 +106,8 @@ public final class MembershipMonitor {
         if (named != 0 && named != identity.storageId()) {
             throw new StorageRefused(
                     Reason.LOST_MEMORY,
-                    "node " + settings.node() + " is a member with another directory (storage "
-                            + Long.toHexString(named) + "), but runs with storage "
+                    "node " + settings.node() + " is recorded as a member with a different directory (storage id "
+                            + Long.toHexString(named) + "), but runs with storage id "
                             + Long.toHexString(identity.storageId())
                             + ". Run a single instance of the node, with its original directory. If that directory is"
                             + " lost, start the machine with join(…), an empty directory and a new id, and replace"
@@ -135,7 +135,7 @@ public final class MembershipMonitor {
                 isChange
                         ? "from slot " + (version + settings.limits().alpha()) + " on"
                                 + (removesSome ? "; the removed members are still needed" : "")
-                        : "settled: no other node is needed any more");
+                        : "settled: only these members are needed from now on");
         noteContacts();
         parts.listener().membersChanged(members, register.isSettled());
     }

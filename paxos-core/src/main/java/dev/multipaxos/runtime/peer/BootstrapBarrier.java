@@ -100,9 +100,10 @@ public final class BootstrapBarrier {
             loggedNanos = nowNanos;
             logIntervalNanos = Math.min(2 * logIntervalNanos, LOG_INTERVAL_NANOS_MAX);
             LOG.info(
-                    "node {} is starting for the first time and does not vote until {} more of nodes {} are"
-                            + " running and have durably recorded its storage. If an address in the list of members"
-                            + " is wrong, correct it on all members and restart them on the same directories",
+                    "node {} is starting for the first time and does not vote until other members"
+                            + " have durably recorded its storage id. It needs {} more, and is waiting for"
+                            + " nodes {}, which must be running. If an address in the list of members is"
+                            + " wrong, correct it on all members and restart them on the same directories",
                     identity.node(),
                     needed - agreed,
                     silent);
@@ -146,11 +147,11 @@ public final class BootstrapBarrier {
             return new StorageRefused(
                     Reason.LOST_MEMORY,
                     "node id " + identity.node()
-                            + " belongs to a member on another machine, or in another directory on this machine. If"
-                            + " this node was that member, start it with its original directory, and only once."
-                            + " Otherwise start it with an empty directory and a new id, by join(…): two nodes that"
-                            + " join at the same time may pick the same free id. The other member reported: "
-                            + fact(refusal));
+                            + " belongs to a member on another machine, or in another directory on this"
+                            + " machine. If this node was that member, start it with its original directory,"
+                            + " and run only one instance of it. Otherwise start it with join(…), an empty"
+                            + " directory and a new id. Two nodes that join at the same time may pick the"
+                            + " same free id. The other member reported: " + fact(refusal));
         }
         boolean old = cause == Cause.OLD_COPY;
         if (!old && over) {
@@ -160,28 +161,29 @@ public final class BootstrapBarrier {
                 ? new StorageRefused(
                         Reason.OLD_COPY,
                         "the directory of node " + identity.node()
-                                + " is an old copy, or another process runs on a copy of it. Start the node with the"
-                                + " original, and only once. If the original is lost, this member is lost too; the"
-                                + " other members continue as long as they are a majority. The other member reported:"
-                                + " " + fact(refusal))
+                                + " is an old copy, or another process runs on a copy of it. Start the node with"
+                                + " the original directory, and run only one instance of it. If the original is"
+                                + " lost, this member is lost too; the other members continue as long as they are"
+                                + " a majority. The other member reported: " + fact(refusal))
                 : new StorageRefused(
                         Reason.LOST_MEMORY,
                         "node " + identity.node()
-                                + " has lost its data, or was started twice: the other members know it by a different"
-                                + " directory. Start it with that directory, and only once. If that directory is"
-                                + " lost, this member is lost too; the other members continue as long as they are a"
-                                + " majority. If this cluster has never served a call, empty the directories of all"
-                                + " members and start them again. The other member reported: " + fact(refusal));
+                                + " has lost its data, or was started twice: the other members know it by a"
+                                + " different directory. Start the node with that directory, and run only one"
+                                + " instance of it. If that directory is lost, this member is lost too; the other"
+                                + " members continue as long as they are a majority. If this cluster has never"
+                                + " served a call, empty the directories of all members and start them again. The"
+                                + " other member reported: " + fact(refusal));
     }
 
     /** {@return the exception that stops a node that was permanently removed} */
     public static StorageRefused removed(int node, String detail) {
         return new StorageRefused(
                 Reason.REMOVED,
-                "node " + node
-                        + " was removed from the cluster: it is no longer needed, and its directory can be deleted."
-                        + " Remove the service that starts it. To use the machine again, start it with an empty"
-                        + " directory and a new node id, by join(…), and add that node." + detail);
+                "node " + node + " was removed from the cluster: it is no longer needed, and its directory can"
+                        + " be deleted. Remove the service that starts it. To use the machine again,"
+                        + " start it with join(…), an empty directory and a new node id, and then add" + " that node."
+                        + detail);
     }
 
     /**
@@ -202,7 +204,7 @@ public final class BootstrapBarrier {
         over = true;
         awaited = List.of();
         LOG.info(
-                "node {} votes from now on: {} of the other initial members have recorded its storage",
+                "node {} votes from now on: {} of the other initial members have recorded its storage id",
                 identity.node(),
                 agreed);
     }

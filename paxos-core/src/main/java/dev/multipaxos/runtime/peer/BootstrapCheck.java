@@ -85,7 +85,8 @@ public record BootstrapCheck(
             throw new StorageException(
                     StorageException.Code.FOREIGN,
                     settings.storage() + " belongs to a " + (isHosts ? "PaxosHost" : "PaxosNode")
-                            + ": start it as one, or give this " + (isHosts ? "node" : "host") + " its own directory",
+                            + ": open it with that class, or give this " + (isHosts ? "node" : "host")
+                            + " its own directory",
                     null);
         }
     }

@@ -233,17 +233,18 @@ public final class Handshake {
             return refused(
                     remote,
                     "node " + member.from() + " has storage " + hex(member.storageId()) + ", but node "
-                            + identity.node() + ", which is not a member, knows it by " + hex(known.storageId())
-                            + ". If the cluster was bootstrapped again, start node " + identity.node()
+                            + identity.node() + ", which is not a member, knows it by storage id "
+                            + hex(known.storageId()) + ". If the cluster was bootstrapped again, start node "
+                            + identity.node()
                             + " with an empty directory. Leave the directories of the members as they are");
         } else if (known.storageId() != member.storageId()) {
             return excluded(
                     remote,
-                    "node " + member.from() + " has storage " + hex(member.storageId()) + ", but is known here by "
-                            + hex(known.storageId())
-                            + ": it has lost its data, or a second process runs as this node. Start it with its"
-                            + " original directory. If that directory is lost, the member is lost too; the other"
-                            + " members continue as long as they are a majority",
+                    "node " + member.from() + " has storage " + hex(member.storageId())
+                            + ", but is known here by storage id " + hex(known.storageId())
+                            + ": it has lost its data, or a second process runs as this node. Start it with"
+                            + " its original directory. If that directory is lost, the member is lost too;"
+                            + " the other members continue as long as they are a majority",
                     Cause.ANOTHER_STORAGE,
                     member);
         }
@@ -253,9 +254,10 @@ public final class Handshake {
                     remote,
                     "node " + member.from() + " has an old copy of storage " + hex(member.storageId())
                             + ": this node has seen " + problem
-                            + ". Its directory was restored or copied, or has lost the end of its journal. Start the"
-                            + " node with the original, and only once. If the original is lost, the member is lost"
-                            + " too; the other members continue as long as they are a majority",
+                            + ". Its directory was restored or copied, or has lost the end of its journal."
+                            + " Start the node with the original directory, and run only one instance of it."
+                            + " If the original is lost, the member is lost too; the other members continue"
+                            + " as long as they are a majority",
                     Cause.OLD_COPY,
                     member);
         }
@@ -458,14 +460,15 @@ public final class Handshake {
                         identity.founding(),
                         "at node " + identity.node())
                 + (sameMeaning
-                        ? ". The two are equivalent, but an earlier version compares them as text: start all members"
-                                + " with addresses in lower case, and with 127.0.0.1 for this machine"
+                        ? ". The two are equivalent, but an earlier version compares them as text: start"
+                                + " all members with addresses in lower case, and with 127.0.0.1 for this machine"
                         : ". Start all members with the same configuration")
-                + ". A member that has never voted accepts the correction on its existing directory; a member"
-                + " that has voted keeps its bootstrap configuration"
+                + ". A member that has never voted accepts the correction on its existing"
+                + " directory; a member that has voted keeps its bootstrap configuration"
                 + (sameMeaning
-                        ? ". A member that first starts after others have voted needs a directory that the earlier"
-                                + " version has formatted: empty its directory, and start that version once"
+                        ? ". A member that first starts after others have voted needs a directory that"
+                                + " the earlier version has formatted: empty that member's directory, and start"
+                                + " the member once with the earlier version"
                         : "");
     }
 
@@ -490,10 +493,10 @@ public final class Handshake {
         }
         KnownStorage known = storages.get(node);
         if (known == null || known.storageId() != envelope.storageId()) {
-            return "it comes from storage " + hex(envelope.storageId())
-                    + ", which is not the known storage of that node";
+            return "it carries storage id " + hex(envelope.storageId())
+                    + ", which is not the known storage id of that node";
         } else if (!known.isDurable()) {
-            return "its storage is not durably recorded on this node yet";
+            return "the sender's storage id is not durably recorded on this node yet";
         } else if (isLagging(node)) {
             return "it " + ClusterFeatureLevels.lack(known.levels(), required);
         }

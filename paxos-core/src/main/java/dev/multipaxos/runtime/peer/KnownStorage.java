@@ -115,7 +115,8 @@ final class KnownStorage {
             return restartToken == 0
                     ? null
                     : "a different run with boot count " + bootCount
-                            + "; this storage has had no contact since boot count " + (point.bootCount() - 1);
+                            + "; the copy has had no contact with another node since boot count "
+                            + (point.bootCount() - 1);
         }
         return point.position() < position
                 ? "position " + position + " of its journal, which ended at " + point.position()

@@ -378,7 +378,7 @@ public final class Sessions {
             if (answer.sequence() <= before || answer.sequence() - part.floor() >= window) {
                 throw new WireException(
                         "session " + part.id() + " has a result out of order or outside its window: command "
-                                + answer.sequence() + ", previous " + before + ", floor " + part.floor(),
+                                + answer.sequence() + ", previous " + before + ", window start " + part.floor(),
                         null);
             }
             before = answer.sequence();
@@ -440,7 +440,7 @@ public final class Sessions {
                 if (answer.getKey() < stored.floor() || answer.getKey() - stored.floor() >= window) {
                     throw new WireException(
                             "session " + stored.id() + " has a result outside its window: command " + answer.getKey()
-                                    + ", floor " + stored.floor(),
+                                    + ", window start " + stored.floor(),
                             null);
                 }
                 session.put(answer.getKey(), answer.getValue());

@@ -155,8 +155,9 @@ public final class JournalTrim {
         if (needed <= upTo && needed > releasedUpTo) {
             releasedUpTo = upTo;
             LOG.warn(
-                    "node {} truncates the log from slot {} on, although a member needs it after the"
-                            + " snapshot that it is receiving: {}. The member will receive a newer snapshot instead",
+                    "node {} truncates the log from slot {} on, although a member that is receiving"
+                            + " a snapshot will need those slots next: {}. The member will receive a newer"
+                            + " snapshot instead",
                     self,
                     needed,
                     isSpaceLow ? "disk space is low" : "too much log has accumulated after the snapshot");

@@ -235,7 +235,7 @@ public final class SnapshotJob implements Job {
             mailbox.add(new Settled(id));
         } catch (StorageException e) {
             LOG.warn(
-                    "node {} could not promote its snapshot of slot {}; it keeps the log and the previous"
+                    "node {} could not mark its snapshot of slot {} as verified; it keeps the log and the previous"
                             + " snapshot: {}",
                     node,
                     id.slot(),

@@ -257,7 +257,9 @@ final class SnapshotReceiver {
             SnapshotStore.Id durable = now.commit();
             if (!durable.equals(now.id())) {
                 throw new StorageException(
-                        StorageException.Code.DAMAGED, now.id() + " was written, but it is " + durable, null);
+                        StorageException.Code.DAMAGED,
+                        now.id() + " was expected, but the stored snapshot is " + durable,
+                        null);
             }
         } catch (StorageException e) {
             failed(now, e, nowNanos);
@@ -307,7 +309,7 @@ final class SnapshotReceiver {
         incoming = null;
         now.close();
         LOG.info(
-                "node {} gives up the snapshot of slot {} from node {} at {} of {} bytes: {}",
+                "node {} stops fetching the snapshot of slot {} from node {} after {} of {} bytes: {}",
                 self,
                 now.id().slot(),
                 now.from(),

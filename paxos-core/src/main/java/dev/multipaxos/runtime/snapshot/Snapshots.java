@@ -180,9 +180,9 @@ public final class Snapshots {
             call.fail(
                     apply.executedUpTo(),
                     new IllegalStateException(
-                            "the log under the old keys must stay, because `restore` has failed or has"
-                                    + " not read all of a snapshot. Correct `writeTo` or `restore`, and restart"
-                                    + " the node"));
+                            "the part of the log that is encrypted with the old keys cannot be deleted,"
+                                    + " because `restore` has failed or has not read all of a snapshot. Correct"
+                                    + " `writeTo` or `restore`, and restart the node"));
             return;
         }
         asked.add(call);

@@ -185,7 +185,7 @@ final class StateRestorer {
         if (id != null) {
             throw new StorageException(
                     StorageException.Code.IO_FAILED,
-                    "the snapshot of slot " + id.slot() + " could not be read at first, and now it can be: start node "
+                    "the snapshot of slot " + id.slot() + " was unreadable at first, but is readable now: start node "
                             + settings.node() + " again",
                     null);
         }

@@ -188,10 +188,10 @@ public final class StorageRecovery {
         } else if (executed < origin.slot()) {
             throw new StorageException(
                     StorageException.Code.DAMAGED,
-                    "the directory of node " + settings.node() + " was to be " + origin.text() + ", but ends with slot "
-                            + executed
-                            + ": the restore did not finish, or the disk has lost data. Empty the directory, and"
-                            + " restore it again",
+                    "the directory of node " + settings.node() + " should have been " + origin.text()
+                            + ", but ends with slot " + executed
+                            + ": the restore did not finish, or the disk has lost data. Empty the directory,"
+                            + " and restore it again",
                     null);
         }
     }

@@ -81,7 +81,7 @@ final class StoreCheck {
         this.mayBootstrap = isOnlyFounder(bootstrapCheck.configured())
                 && execution.identity().instanceId() == InstanceId.PENDING;
         if (binding != null && (binding.storageId() != storageId || binding.cluster() != bootstrapCheck.cluster())) {
-            throw foreign("was written beside another data directory or for another group: it belongs to storage "
+            throw foreign("was used with another data directory or by another group: it belongs to storage "
                     + Long.toHexString(binding.storageId()) + " of cluster " + Long.toHexString(binding.cluster())
                     + ", and this is storage " + Long.toHexString(storageId) + " of cluster "
                     + Long.toHexString(bootstrapCheck.cluster()));

@@ -142,7 +142,7 @@ public record BackupHeader(
                     + ", but this version reads formats up to " + FORMAT + "; a newer version may have written it");
         }
         if (proto.getFormat() != PLAIN_FORMAT && proto.getKeyId().isEmpty()) {
-            throw HeaderFields.bad("the backup is encrypted, but names no key");
+            throw HeaderFields.bad("the backup is encrypted, but specifies no key");
         }
         return new BackupHeader(
                 proto.getLog(),

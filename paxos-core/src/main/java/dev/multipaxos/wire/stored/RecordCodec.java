@@ -260,7 +260,7 @@ public final class RecordCodec {
 
     private static PeerStorageRecord peerStorageRecord(PinnedHead head) throws WireException {
         if (head.getStorageId() == 0) {
-            throw HeaderFields.bad("node " + head.getNode() + " is pinned to no storage");
+            throw HeaderFields.bad("node " + head.getNode() + " is recorded without a storage id");
         }
         return new PeerStorageRecord(
                 HeaderFields.node("the pinned", head.getNode()),
@@ -274,7 +274,7 @@ public final class RecordCodec {
 
     private static BootstrapConfirmedRecord bootstrapConfirmedRecord(ConfirmedHead head) throws WireException {
         if (head.getStorageId() == 0) {
-            throw HeaderFields.bad("no storage is confirmed");
+            throw HeaderFields.bad("the bootstrap confirmation has no storage id");
         }
         return new BootstrapConfirmedRecord(head.getStorageId());
     }

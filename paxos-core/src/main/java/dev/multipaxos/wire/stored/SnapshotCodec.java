@@ -150,7 +150,8 @@ public final class SnapshotCodec {
     public static SnapshotPart.Session readSession(InputStream in) throws IOException {
         SnapshotSession session = parse("session in a snapshot", SESSION, next(in, PART_BYTES_MAX));
         if (session.getFloor() < 1) {
-            throw HeaderFields.bad("session " + session.getId() + " has the floor " + session.getFloor());
+            throw HeaderFields.bad(
+                    "session " + session.getId() + " has an invalid lowest sequence number: " + session.getFloor());
         }
         return new SnapshotPart.Session(session.getId(), session.getLastUseMillis(), session.getFloor(), (int)
                 HeaderFields.notNegative("the number of results", session.getAnswers()));

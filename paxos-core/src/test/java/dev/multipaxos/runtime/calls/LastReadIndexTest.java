@@ -33,7 +33,7 @@ class LastReadIndexTest {
     }
 
     @Test
-    void the_response_to_an_older_request_is_also_ignored_when_the_clock_is_positive() {
+    void the_response_to_an_older_request_is_ignored_when_the_request_times_are_positive() {
         lastReadIndex.note(9, 70);
         lastReadIndex.note(8, 60);
         assertThat(lastReadIndex.slot()).isEqualTo(9);

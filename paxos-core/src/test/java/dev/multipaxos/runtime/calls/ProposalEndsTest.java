@@ -171,7 +171,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void a_full_disk_also_fails_a_sequenced_call_that_no_leader_holds() {
+    void a_full_disk_fails_a_call_that_was_sent_but_refused_by_the_leader() {
         ProposeCall<String> numbered = sendFirstCall(100);
         proposals.forwardRefused(FORWARD, BEGUN + 50);
         add(100);

@@ -368,7 +368,7 @@ class SessionGraceTest {
      * as a use of its session.
      */
     @Test
-    void a_member_that_ignores_the_marker_reaches_the_same_session_table() throws IOException {
+    void a_member_of_an_earlier_version_reaches_the_same_session_table_after_outages() throws IOException {
         for (int outage = 0; outage < 5; outage++) {
             open(3);
             pass(40_000);

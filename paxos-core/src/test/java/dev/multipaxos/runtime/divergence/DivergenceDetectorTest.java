@@ -180,8 +180,8 @@ class DivergenceDetectorTest {
         }
         assertThat(stops).isEmpty();
         assertThat(reports).hasSize(2);
-        assertThat(reports.get(0)).contains("has not agreed with them at any time since it was started");
-        assertThat(reports.get(1)).contains("it is not known whether they run the same classes");
+        assertThat(reports.get(0)).contains("has not agreed with the majority at any time since it was started");
+        assertThat(reports.get(1)).contains("it is not known whether the other members run the same classes");
     }
 
     @Test

@@ -34,9 +34,9 @@ class DiskSpaceMonitorTest {
         disk = new DiskSpace(Level.FULL, 10, "below 20 values are refused; see withSpaceWatermarks");
         assertThat(room.hasChanged()).isTrue();
         assertThat(room.refusal())
-                .hasMessage(
-                        "the disk of node 1 is nearly full, 10 bytes are left (below 20 values are refused; see"
-                                + " withSpaceWatermarks). The command was rejected: propose it at another member, or free space on this one");
+                .hasMessage("the disk of node 1 is nearly full, 10 bytes are left (below 20 values are"
+                        + " refused; see withSpaceWatermarks). The command was rejected: propose it at"
+                        + " another member, or free up disk space on this one");
         assertThat(changesTo(Level.FULL, 9)).isFalse();
         assertThat(room.problem()).isEqualTo("the disk of node 1 is nearly full, 9 bytes are left");
     }

@@ -103,7 +103,7 @@ class BootstrapBarrierTest {
     }
 
     @Test
-    void a_peer_that_knows_another_storage_stops_the_node_only_if_its_storage_is_unconfirmed() {
+    void a_refusal_for_a_different_storage_id_stops_the_node_only_if_its_own_storage_id_is_unconfirmed() {
         StorageRefused refused = Objects.requireNonNull(wait(3, false).judge(refusal(Cause.ANOTHER_STORAGE)));
         assertThat(refused.reason()).isEqualTo(Reason.LOST_MEMORY);
         assertThat(refused)

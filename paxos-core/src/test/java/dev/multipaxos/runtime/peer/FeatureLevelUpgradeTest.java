@@ -58,7 +58,7 @@ class FeatureLevelUpgradeTest {
     }
 
     @Test
-    void the_version_is_raised_to_the_lowest_supported_one_once_all_members_are_connected() {
+    void the_version_is_raised_to_the_highest_that_all_members_support_once_all_are_connected() {
         FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(1, 3, 0, 0));
         connectPeer(2, 1, new FeatureLevels(1, 2, 0, 0));
         assertThat(next(featureLevelUpgrade)).isEqualTo(FeatureLevels.NONE);
@@ -85,7 +85,7 @@ class FeatureLevelUpgradeTest {
     }
 
     @Test
-    void timers_are_enabled_once_all_members_run_the_versions_of_a_leader_that_uses_them() {
+    void timers_are_enabled_once_the_leader_uses_them_and_all_members_run_the_leaders_versions() {
         ClusterFeatureLevels known = new ClusterFeatureLevels(1, new FeatureLevels(FeatureLevels.KNOWN, 9, 0, 0));
         FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0);
         FeatureLevelUpgrade idle = new FeatureLevelUpgrade(
@@ -108,7 +108,7 @@ class FeatureLevelUpgradeTest {
     }
 
     @Test
-    void limits_are_raised_to_the_lowest_ones_only_if_that_frame_size_fits_the_messages_of_all() {
+    void limits_rise_to_the_lowest_supported_values_only_if_that_frame_limit_fits_every_members_messages() {
         FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(1, 0, 16 << 20, 64 << 20));
         connectPeer(2, 1, new FeatureLevels(1, 0, 3 << 20, 8 << 20));
         connectPeer(3, 1, new FeatureLevels(1, 0, (8 << 20) - 4_096, 8 << 20));

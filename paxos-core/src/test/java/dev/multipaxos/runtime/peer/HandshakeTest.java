@@ -162,7 +162,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_permanent_refusal_applies_only_to_the_storage_that_it_names() {
+    void a_permanent_refusal_applies_only_to_the_storage_id_that_it_specifies() {
         handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         Verdict verdict = judge(0, hello(2, FOUNDING, 0xff));
         Hello.Refusal heard = new Handshake(identity(2, FOUNDING, 0xff)).exclusion(verdict.answer());
@@ -254,7 +254,7 @@ class HandshakeTest {
         assertThat(judge(0, hello(4, FOUNDING, 0xd5))).as("before").isEqualTo(Verdict.peer(4));
         Register changed = founded.after(9, new Value.Reconfigure(7, 0, members));
         handshake.follow(changed);
-        assertRefused(judge(0, hello(4, FOUNDING, 0xd5)), "has storage d5, but is known here by d4");
+        assertRefused(judge(0, hello(4, FOUNDING, 0xd5)), "has storage d5, but is known here by storage id d4");
         assertThat(judge(0, hello(4, FOUNDING, 0xd4))).isEqualTo(Verdict.peer(4));
         assertThat(judge(0, hello(3, FOUNDING, 0xc3)))
                 .as("the removed member is needed until the change is settled")

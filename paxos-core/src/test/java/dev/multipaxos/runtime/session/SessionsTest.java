@@ -108,7 +108,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_command_below_the_floor_is_refused_as_acknowledged() {
+    void a_command_whose_result_was_acknowledged_is_refused() {
         batch(0);
         long session = sessions.open();
         execute(session, 1, 1);
@@ -135,7 +135,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_large_jump_of_the_floor_discards_all_results_below_it() {
+    void an_acknowledgement_that_jumps_far_ahead_discards_all_earlier_results() {
         batch(0);
         long session = sessions.open();
         for (long sequence = 1; sequence <= WINDOW; sequence++) {
@@ -302,7 +302,7 @@ class SessionsTest {
     }
 
     @Test
-    void an_old_acknowledgement_far_below_the_floor_deletes_no_result_from_a_durable_store() throws WireException {
+    void an_acknowledgement_far_below_the_latest_one_deletes_no_result_from_a_durable_store() throws WireException {
         sessions.track(); // Track changes as for a durable state machine.
         batch(0);
         long session = sessions.open();
@@ -334,7 +334,7 @@ class SessionsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {(1L << 31) + 1, (1L << 32) - 5, Long.MAX_VALUE - WINDOW})
-    void an_old_acknowledgement_deletes_no_entry_at_any_floor(long floor) {
+    void an_old_acknowledgement_deletes_no_entry_at_any_sequence_number(long floor) {
         sessions.track();
         batch(0);
         long session = sessions.open();

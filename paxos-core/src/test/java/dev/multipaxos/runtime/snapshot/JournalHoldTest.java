@@ -10,7 +10,7 @@ class JournalHoldTest {
             Retention.defaults().withSnapshotEveryBytes(1_000).withKeepBytes(500);
 
     @Test
-    void the_hold_is_limited_to_eight_times_the_journal_size_between_trims() {
+    void the_retained_journal_is_limited_to_eight_times_the_journal_size_between_trims() {
         JournalHold hold = new JournalHold(RETENTION);
         for (long position = 1_000; position <= 100_000; position += 1_000) {
             hold.passed(position / 100, position); // A slot takes 100 bytes here.
@@ -20,7 +20,7 @@ class JournalHoldTest {
     }
 
     @Test
-    void a_large_snapshot_raises_the_limit_of_the_hold() {
+    void a_large_snapshot_raises_the_limit_of_the_retained_journal() {
         JournalHold hold = new JournalHold(RETENTION);
         hold.passed(10, 1_000);
         assertThat(hold.lowest(1_000 + 40_000, 10_000)).isZero();
@@ -28,7 +28,7 @@ class JournalHoldTest {
     }
 
     @Test
-    void frequent_snapshots_do_not_shorten_the_hold() {
+    void frequent_snapshots_do_not_shorten_the_retained_journal() {
         JournalHold hold = new JournalHold(RETENTION);
         for (int i = 1; i <= 100; i++) {
             hold.passed(i, 1_000 + i);
@@ -38,7 +38,7 @@ class JournalHoldTest {
     }
 
     @Test
-    void the_hold_is_unlimited_if_snapshots_are_taken_only_on_demand() {
+    void the_retained_journal_is_unlimited_if_snapshots_are_taken_only_on_demand() {
         JournalHold hold = new JournalHold(RETENTION.withSnapshotEveryBytes(0));
         hold.passed(10, 1_000);
         assertThat(hold.lowest(1L << 40, 1)).isZero();

@@ -136,7 +136,7 @@ class SnapshotVerificationTest {
     }
 
     @Test
-    void a_snapshot_read_only_in_part_at_startup_is_discarded_and_the_log_after_the_previous_one_stays()
+    void a_snapshot_partly_read_at_startup_is_discarded_and_the_log_after_the_previous_snapshot_is_kept()
             throws Exception {
         SnapshottingNode node = startedInPart(4);
         assertThat(store.ids).containsOnlyKeys(3L);

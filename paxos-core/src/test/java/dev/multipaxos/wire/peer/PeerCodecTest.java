@@ -250,7 +250,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void a_member_may_vote_in_every_other_slot_of_a_ring() throws WireException {
+    void a_member_may_vote_in_every_second_slot_of_the_slot_buffer() throws WireException {
         SlotRanges slots = SlotRanges.EMPTY;
         for (long slot = 1; slot < 2 * MessageReader.RANGES_MAX; slot += 2) {
             slots = slots.with(slot, slot);

@@ -154,7 +154,7 @@ public final class Caller {
     /** {@return the exception to throw when a range keeps rejecting an operation's timestamp as too far ahead} */
     static RangesException.WrongClock ahead(int range, Answer answer, RetryBackoff retryBackoff) {
         return new RangesException.WrongClock(
-                retryBackoff.giveUp("the log of range " + range + " is at " + Time.show(answer.getTimestamp())
+                retryBackoff.giveUp("the log time of range " + range + " is at " + Time.show(answer.getTimestamp())
                         + ", but the IntervalClock may be more than 5 s ahead of that. Compare the clocks and error"
                         + " bounds of all hosts and of this client"));
     }

@@ -100,7 +100,7 @@ public final class RangeAdmin {
                                 key,
                                 "it has not finished after "
                                         + retryBackoff.passed().toSeconds()
-                                        + " s, and needs a majority of both ranges"));
+                                        + " s, and needs a majority of the replicas of each of the two ranges"));
                     }
                     return caller.groups
                             .sleep(POLL_NANOS)

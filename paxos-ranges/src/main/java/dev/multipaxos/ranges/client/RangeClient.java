@@ -110,7 +110,7 @@ public final class RangeClient {
     static String moved(int range, String keys) {
         return "range " + range + " does not own " + keys
                 + ", and the directory lists no other owner. A split or merge is in progress, which needs a"
-                + " majority of both ranges and of the directory: see Ranges.status()";
+                + " majority of the replicas of each of the two ranges and of the directory: see Ranges.status()";
     }
 
     /** Advances a range's clock with one log entry. All views that are waiting for that clock share the entry (R8). */

@@ -84,7 +84,7 @@ public final class Maintenance {
                     if (first.hasSummary()
                             && !Span.of(first.getSummary().getKeys()).equals(Span.ALL)) {
                         throw new PaxosException.NotExecuted(
-                                "ranges exist, but their directory was removed. It cannot be recreated:"
+                                "ranges exist, but the range directory was removed. It cannot be recreated:"
                                         + " start again with empty hosts");
                     }
                     return hosting.create(GroupNames.FIRST);

@@ -50,7 +50,7 @@ class RetryBackoffTest implements Groups {
 
     @ParameterizedTest
     @ValueSource(longs = {Long.MIN_VALUE, 0, 5 * MILLI, Long.MAX_VALUE})
-    void pauses_after_conflicts_stay_below_a_second_and_an_eighth_of_the_deadline(long attemptNanos) {
+    void pauses_after_conflicts_exceed_neither_one_second_nor_an_eighth_of_the_deadline(long attemptNanos) {
         RetryBackoff endless = new RetryBackoff(this, Duration.ofSeconds(Long.MAX_VALUE));
         assertSpreadUpTo((attemptNanos > 0 ? 1_000 : 128) * MILLI, () -> endless.pauseAfterConflict(attemptNanos));
 

@@ -74,7 +74,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_read_from_before_a_collected_deletion_is_not_certified_but_a_read_of_an_idle_range_is() {
+    void an_old_read_stays_valid_in_an_idle_range_but_not_after_a_later_deletion_is_garbage_collected() {
         long since = range.put("a", "1");
         range.pass(3_600);
         assertThat(check(keys("a", "z"), since)).isEqualTo(Status.OK);
@@ -139,7 +139,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void the_split_point_halves_bytes_or_calls_and_a_single_hot_key_yields_none() {
+    void the_split_point_halves_bytes_or_calls_and_does_not_exist_if_a_single_key_is_hot() {
         IntStream.range(0, 10).forEach(key -> range.put("k" + key, "1"));
         assertThat(range.describe(Measure.BYTES).getMiddle()).isEqualTo(bytes("k5"));
 

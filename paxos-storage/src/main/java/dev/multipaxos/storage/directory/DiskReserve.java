@@ -109,7 +109,10 @@ public final class DiskReserve implements SpareSpace {
                 }
             } catch (IOException e) {
                 skipsLeft = SKIPS_AFTER_FAILURE;
-                LOG.warn("{}: the reserve could not be created; the storage will retry", disk.describe(FILE), e);
+                LOG.warn(
+                        "{}: the file that reserves disk space could not be created; the storage will" + " retry",
+                        disk.describe(FILE),
+                        e);
             }
         }
     }
@@ -166,7 +169,9 @@ public final class DiskReserve implements SpareSpace {
         if (bytes < Math.max(bytesMin, Segment.BYTES_MIN)) {
             return null;
         }
-        LOG.warn("{}: the disk is full: the reserve becomes the next segment of the journal", disk.describe(FILE));
+        LOG.warn(
+                "{}: the disk is full, so the file that reserves disk space becomes the next" + " journal segment",
+                disk.describe(FILE));
         shrinkTo(bytes);
         disk.rename(FILE, name);
         size = 0;

@@ -208,7 +208,7 @@ public final class SegmentPreallocator {
                 done = true;
             }
         } catch (IOException e) {
-            LOG.warn("{}: the reserve could not be created", disk.describe(DiskReserve.FILE), e);
+            LOG.warn("{}: the file that reserves disk space could not be created", disk.describe(DiskReserve.FILE), e);
         } finally {
             made(done);
         }

@@ -165,7 +165,7 @@ public final class SpaceGauge {
             return "";
         }
         if (stuck && usable >= stopBytes) {
-            return "the next segment or the reserve, " + segmentBytes
+            return "the next segment or the reserve file, " + segmentBytes
                     + " bytes each, could not be created; see FileStorage.withSegmentBytes";
         }
         return "values are refused below " + stopBytes + " free bytes and accepted again from " + resumeBytes()

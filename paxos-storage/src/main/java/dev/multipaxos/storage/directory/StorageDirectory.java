@@ -139,7 +139,9 @@ public final class StorageDirectory {
         removeOrphans(disk.list(), listed);
         diskReserve.open();
         if (!identity.whole()) {
-            LOG.warn("{}: one of its two copies was damaged; replaced by the other", disk.describe(IdentityFile.FILE));
+            LOG.warn(
+                    "{}: one of its two copies was damaged and has been repaired from the other" + " copy",
+                    disk.describe(IdentityFile.FILE));
             write(found);
         }
         replaceManifest(listed.booted(boots + 1));

@@ -67,8 +67,9 @@ public final class RecordLayout {
                 || slotFrom < 0
                 || slotTo < slotFrom
                 || (slotFrom == 0) != (slotTo == 0)) {
-            throw new IllegalArgumentException("group " + group + " must be positive, kind " + kind
-                    + " from 1 to 255, slots " + slotFrom + " to " + slotTo + " ascending and positive or both 0");
+            throw new IllegalArgumentException(
+                    "group " + group + " must be positive, kind " + kind + " must be from 1 to 255, and slots "
+                            + slotFrom + " to " + slotTo + " must be either ascending and positive, or both 0");
         }
         if (bytes > RECORD_BYTES_MAX) {
             throw new IllegalArgumentException("a record of " + bytes + " bytes is larger than " + RECORD_BYTES_MAX);

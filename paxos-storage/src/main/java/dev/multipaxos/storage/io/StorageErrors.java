@@ -51,7 +51,7 @@ public final class StorageErrors {
     public static StorageException unknownVersion(String file, int found, int known) {
         return new StorageException(
                 Code.UNKNOWN_VERSION,
-                file + " needs a reader of format " + found + ", this version reads format " + known
+                file + " needs a reader of format " + found + ", but this version reads format " + known
                         + ". Start the version that wrote it, or a later one.",
                 null);
     }
@@ -59,8 +59,9 @@ public final class StorageErrors {
     public static StorageException inUse(String file) {
         return new StorageException(
                 Code.IN_USE,
-                file + " is locked: another process, or another node in this process, uses the directory. Close"
-                        + " that one first, or, if it is another member, give each member its own directory.",
+                file + " is locked: another process, or another node in this process, uses the"
+                        + " directory. Close that process or node first. If it is another member, give"
+                        + " each member its own directory.",
                 null);
     }
 
@@ -80,7 +81,7 @@ public final class StorageErrors {
                 Code.MISSING_FILE,
                 file + " is encrypted with key '" + id + "', "
                         + (hasKeys
-                                ? "which is not among the keys of this storage. Put it back there."
+                                ? "which is not among the keys of this storage. Add that key to them again."
                                 : "and the storage was opened without keys. Open it with"
                                         + " FileStorage.at(directory, keys).")
                         + " Nothing was changed.",
@@ -126,8 +127,8 @@ public final class StorageErrors {
         return new StorageException(
                 Code.DAMAGED,
                 file + ": offset " + offset + ": " + what
-                        + ": the disk has lost or changed it. No other data is affected; the next snapshot, or a"
-                        + " snapshot from another member, replaces it.",
+                        + ": the disk has lost or changed it. No other data is affected. The next"
+                        + " snapshot, or a snapshot from another member, will replace this file.",
                 cause);
     }
 
@@ -141,8 +142,9 @@ public final class StorageErrors {
                 : new StorageException(
                         Code.IO_FAILED,
                         file + ": offset " + offset + ": cannot be read (" + cause
-                                + "). The file is kept and retried while it is needed; the next snapshot, or a"
-                                + " snapshot from another member, replaces it: check the disk.",
+                                + "). While the file is needed, it is kept and the read is retried. The next"
+                                + " snapshot, or a snapshot from another member, will replace the file. Check the"
+                                + " disk.",
                         cause);
     }
 
@@ -158,7 +160,7 @@ public final class StorageErrors {
         return new StorageException(
                 Code.IO_FAILED,
                 file + ": " + cause
-                        + ". This snapshot is abandoned, and the journal is not affected: check the disk and its free"
+                        + ". This snapshot is abandoned, and the journal is not affected. Check the disk and its free"
                         + " space.",
                 cause);
     }

@@ -127,7 +127,7 @@ public final class JournalRecovery {
         if (!header.belongsTo(directory.owner(), id)) {
             throw StorageErrors.damaged(
                     path,
-                    "the file was replaced: its header names segment " + Long.toHexString(header.segment())
+                    "the file was replaced: its header specifies segment " + Long.toHexString(header.segment())
                             + " of node " + header.node() + ", storage " + Long.toHexString(header.storageId()));
         }
     }
@@ -172,7 +172,7 @@ public final class JournalRecovery {
             }
             if (crc != following.previousCrc() || batch != following.firstBatch() - 1) {
                 throw StorageErrors.damaged(
-                        scan.path(), at, "the last record is not the one that the next segment names", null);
+                        scan.path(), at, "the last record is not the one that the next segment refers to", null);
             }
         }
     }

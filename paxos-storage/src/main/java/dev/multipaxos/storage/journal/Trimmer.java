@@ -53,8 +53,8 @@ public final class Trimmer {
         for (long position : new long[] {trim.restatedFrom(), trim.copiedFrom()}) {
             if (trim.group() <= 0 || trim.upTo() < 0 || position < 0 || position > durable || keep < 0) {
                 throw new IllegalArgumentException("group " + trim.group() + " must be positive, slot " + trim.upTo()
-                        + " and " + keep + " bytes to keep not negative, position " + position + " from 0 to " + durable
-                        + ", the durable end");
+                        + " and " + keep + " bytes to keep must not be negative, and position " + position
+                        + " must be from 0 to " + durable + ", the durable end of the journal");
             }
         }
     }

@@ -42,7 +42,7 @@ final class SnapshotReader implements SnapshotStore.Reader {
     public Bytes read(long offset, int maxBytes) throws StorageException {
         if (offset < 0 || maxBytes <= 0) {
             throw new IllegalArgumentException(
-                    "offset " + offset + " must not be negative, bytes " + maxBytes + " must be positive");
+                    "offset " + offset + " must not be negative, and maxBytes " + maxBytes + " must be positive");
         }
         store.checkOpen();
         byte[] bytes = new byte[(int) Math.max(0, Math.min(maxBytes, id.bytes() - offset))];

@@ -193,7 +193,7 @@ public final class Inspection {
                 visitor.damage(name, 0, "both copies of the header are damaged");
                 return null;
             } else if (!header.belongsTo(identityFile, id)) {
-                visitor.damage(name, 0, "the file was replaced: its header names a different segment");
+                visitor.damage(name, 0, "the file was replaced: its header specifies a different segment");
                 return null;
             }
             int damagedCopy = SegmentHeader.damagedCopy(file);
@@ -239,7 +239,7 @@ public final class Inspection {
             crc = scan.previousCrc();
         }
         if (next != null && at == limit && crc != next.previousCrc()) {
-            visitor.damage(segment.name, at, "the last record is not the one that the next segment names");
+            visitor.damage(segment.name, at, "the last record is not the one that the next segment refers to");
         }
         visitor.end(segment.name, Math.min(at, limit), 0);
     }

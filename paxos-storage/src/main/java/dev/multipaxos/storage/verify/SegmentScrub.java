@@ -85,7 +85,7 @@ final class SegmentScrub implements ScrubTask {
             place = open.next();
         }
         if (place == start && crc != next.previousCrc()) {
-            return damaged(place, "the last record is not the one that the next segment names");
+            return damaged(place, "the last record is not the one that the next segment refers to");
         }
         return place - start;
     }

@@ -49,7 +49,8 @@ class DiskSpaceTest {
     }
 
     @Test
-    void a_filling_disk_becomes_low_then_full_and_leaves_full_halfway_between_the_watermarks() throws StorageException {
+    void a_disk_becomes_low_then_full_and_stays_full_until_free_space_is_halfway_between_the_thresholds()
+            throws StorageException {
         setFreeBytes(1_000_000);
         try (FileStorage storage = Fixture.on(disk).withSpaceWatermarks(400_000, 200_000)) {
             start(storage);
@@ -125,7 +126,7 @@ class DiskSpaceTest {
                 write(storage);
             }
             assertThat(storage.space().reason())
-                    .isEqualTo("the next segment or the reserve, " + SEGMENT_BYTES
+                    .isEqualTo("the next segment or the reserve file, " + SEGMENT_BYTES
                             + " bytes each, could not be created; see FileStorage.withSegmentBytes");
             assertThat(disk.journals()).hasSize(1);
             write(storage);
@@ -284,7 +285,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void invalid_watermarks_are_rejected() {
+    void invalid_free_space_thresholds_are_rejected() {
         FileStorage storage = Fixture.on(disk);
         assertThatThrownBy(() -> storage.withSpaceWatermarks(5, 5)).hasMessageContaining("must be above it");
         assertThatThrownBy(() -> storage.withSpaceWatermarks(5, 0)).hasMessageContaining("must be positive");

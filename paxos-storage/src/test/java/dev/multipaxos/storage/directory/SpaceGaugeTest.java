@@ -21,7 +21,7 @@ class SpaceGaugeTest {
     private final SpaceGauge gauge = new SpaceGauge(disk, 0, 0);
 
     @Test
-    void on_a_volume_of_six_segments_the_low_watermark_is_one_and_a_half_times_the_full_watermark() throws IOException {
+    void on_a_volume_of_six_segments_the_low_threshold_is_one_and_a_half_times_the_full_threshold() throws IOException {
         disk.volume = 6 * 100_000;
         disk.capacity = 179_999;
         gauge.setSegmentBytes(100_000, false);
@@ -39,7 +39,7 @@ class SpaceGaugeTest {
     }
 
     @Test
-    void a_failed_preallocation_is_the_reported_reason_unless_free_space_is_below_the_watermark() throws IOException {
+    void a_failed_preallocation_is_the_reported_reason_unless_free_space_is_below_the_threshold() throws IOException {
         disk.capacity = 4 * SEGMENT_BYTES;
         gauge.setSegmentBytes(SEGMENT_BYTES, false);
         gauge.segmentMade(false);

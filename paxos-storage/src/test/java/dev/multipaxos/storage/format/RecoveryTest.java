@@ -140,7 +140,7 @@ class RecoveryTest {
 
     @Tag("long")
     @Test
-    void a_flipped_bit_below_the_mark_is_reported_as_corruption_with_its_location() throws Exception {
+    void a_flipped_bit_in_data_marked_as_durable_is_reported_as_corruption_with_its_location() throws Exception {
         int[] last = lastBatch();
         MemoryDisk marked = Fixture.written(BATCHES);
         String first = marked.journals().get(0);
@@ -207,7 +207,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_bad_last_batch_is_corruption_and_not_a_torn_tail_once_an_idle_mark_covers_it() throws Exception {
+    void a_bad_last_batch_is_corruption_and_not_a_torn_tail_once_it_is_marked_as_durable() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);
@@ -226,7 +226,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_segment_that_ends_before_the_mark_is_corruption() throws Exception {
+    void a_segment_that_ends_before_the_durability_mark_is_corruption() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         Fixture.contents(disk);
         Fixture.contents(disk); // now the manifest also contains the mark
@@ -480,7 +480,7 @@ class RecoveryTest {
     }
 
     @Test
-    void an_unreadable_page_is_corruption_below_a_mark_and_an_io_error_above_it() throws Exception {
+    void an_unreadable_page_is_corruption_if_it_is_marked_as_durable_and_otherwise_an_io_error() throws Exception {
         int page = 4096;
         int segmentBytes = 2 * Fixture.SEGMENT_BYTES;
         long firstPage = SegmentHeader.BYTES + page - FIRST_RECORDS - RecordLayout.headerLength(1);

@@ -638,7 +638,7 @@ class RotMatrixTest {
      * knowing of its removal, and would start the group again.
      */
     @Test
-    void a_removed_group_stays_marked_while_corruption_refers_to_it_and_is_forgotten_afterwards() throws Exception {
+    void a_removed_group_is_remembered_while_it_has_corrupt_records_and_is_forgotten_afterwards() throws Exception {
         Directory directory = new Directory(null);
         directory.start();
         Stored.of(3, 1, 100).appendTo(directory.storage);

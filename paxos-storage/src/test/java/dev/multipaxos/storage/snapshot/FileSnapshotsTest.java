@@ -113,7 +113,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void an_old_snapshot_in_use_is_deleted_when_its_reader_closes_or_the_next_run_has_read_the_new_one()
+    void an_open_old_snapshot_is_deleted_when_its_reader_closes_or_the_new_one_is_read_after_a_restart()
             throws Exception {
         SnapshotStore.Id old = commit(storage, 1, 4, content(4, 100));
         SnapshotStore.Reader reader = Objects.requireNonNull(storage.snapshots().open(old));

@@ -438,7 +438,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
                 () -> started.appendAndSync(sequence(GROUP, 6, 6, 100)),
                 "sync: throws if the appended records cannot be made durable");
         for (int i = 0; i < 3; i++) {
-            String rule = "after a failure every later call throws the same error: ";
+            String rule = "after a failure, every later call throws the same error: ";
             StoredRecord next = StoredRecord.of(GROUP, 7, 100);
             DurableStorage failed = started.storage();
             assertAlike(failure, refused(() -> next.appendTo(failed), rule + "append"), rule + "append");

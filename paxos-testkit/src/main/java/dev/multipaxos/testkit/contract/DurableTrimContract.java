@@ -379,7 +379,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
 
         assertShort(
                 bench.restart(started, place).replayed(),
-                "trimGroups: keepBytes replaces the values that single groups passed to trim");
+                "trimGroups: keepBytes replaces the values that individual groups passed to trim");
     }
 
     @Test

@@ -315,7 +315,7 @@ public abstract class TransportContract extends TransportClientContract {
             assertTrue(seen.add(number), "send: a frame arrives once, or not at all: '" + text + "' arrived twice");
             assertTrue(
                     !lasted || number > last,
-                    "while a connection lasts frames keep their order: '" + text + "' arrived after " + last);
+                    "frames keep their order within one connection: '" + text + "' arrived after " + last);
             last = number;
         }
     }

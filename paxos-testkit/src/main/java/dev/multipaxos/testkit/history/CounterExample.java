@@ -189,7 +189,7 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
                                 : wereExecuted
                                         ? ", regardless of the results of the other operations"
                                         : ", regardless of the other operations")
-                .append(areFew ? "" : "; no order gets past these:")
+                .append(areFew ? "" : "; every attempted order fails at these operations:")
                 .append(String.format("%n"))
                 .append(Table.of(table, pictured));
         if (!shown.isEmpty()) {

@@ -98,7 +98,7 @@ final class ForeignStateFaults {
             boolean isNamed = e instanceof StorageException failure && failure.code() == StorageException.Code.FOREIGN;
             check(
                     isNamed || (!joins && node.countsAsFaulty()),
-                    () -> "foreign state: the start fails for another reason: " + e);
+                    () -> "foreign state: the start fails with an error other than FOREIGN: " + e);
             simulation.observer().hit(Situation.FOREIGN_STORE_REFUSED);
             return;
         }

@@ -395,7 +395,7 @@ final class InvariantChecker {
                                         && round.noted == noted
                                         && count(round.followers | 1L << node, members) >= phase2),
                 () -> "confirmed reads: node " + node + " reads at ballot " + ballot + " with read index " + noted
-                        + ", but no phase-2 quorum acknowledged a round after it noted that index");
+                        + ", but no phase-2 quorum acknowledged a round after the node noted that index");
     }
 
     /** {@return whether any node is known to have proposed this value in the slot} */
@@ -616,7 +616,7 @@ final class InvariantChecker {
         check(
                 held,
                 () -> "chosen before executed: " + subject + " " + value + " in slot " + number
-                        + ", but no phase-2 quorum has it on its disks");
+                        + ", but no phase-2 quorum has that value on disk");
     }
 
     /** Checks that all nodes reach the same state after executing a slot. */

@@ -38,7 +38,7 @@ final class LeaderInvariants {
                         || !holder.holdsLease()
                         || !holder.replica().ballot().isBelow(node.replica().ballot())
                         || !node.electing().equals(holder.electing()),
-                () -> "leases: " + holder + ", holds one with ballot "
+                () -> "leases: " + holder + ", holds a lease with ballot "
                         + holder.replica().ballot() + ", but " + node + " leads with ballot "
                         + node.replica().ballot());
     }

@@ -200,7 +200,8 @@ final class Load<C, R extends @Nullable Object> {
                     () -> new LinearizabilityChecker<>(specification, SEARCH_STEPS_MAX).check(history));
             Checks.check(
                     verdict.kind() != Verdict.Kind.NOT_LINEARIZABLE,
-                    () -> "linearizability: the log explains it, a search does not: " + verdict);
+                    () -> "linearizability: the order of the log explains the history, but a search"
+                            + " without the log finds no valid order: " + verdict);
         }
     }
 }

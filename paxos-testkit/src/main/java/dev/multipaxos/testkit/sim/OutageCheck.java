@@ -57,6 +57,6 @@ final class OutageCheck {
         Checks.check(
                 jumpMillis <= JUMP_MILLIS_MAX || !sessions.hasSessionWithoutGrace(executed),
                 () -> "outages: node " + node + " has led for " + ledMillis + " ms, and counts " + jumpMillis
-                        + " ms before its election against open sessions: " + accept);
+                        + " ms from before its election toward the timeout of open sessions: " + accept);
     }
 }

@@ -71,10 +71,11 @@ public final class Simulate implements Callable<Integer> {
             names = "--config",
             paramLabel = "TEXT",
             description = {
-                "Comma-separated settings that restrict a seed's choices: nodes=3..5; faults=LOSS+KILL"
-                        + " (only these), faults=-PAUSE (all but this) or faults=none; force=LOSS (always enabled);"
-                        + " without=LOSS (chosen but suppressed); skip=2+5..9 (fault injections to skip);"
-                        + " commands=100 (maximum number of client requests)."
+                "Comma-separated settings that restrict a seed's choices: nodes=3..5;"
+                        + " faults=LOSS+KILL (only these), faults=-PAUSE (all but this) or faults=none;"
+                        + " force=LOSS (always enabled); without=LOSS (suppressed even if the seed"
+                        + " chooses it); skip=2+5..9 (fault injections to skip); commands=100 (maximum"
+                        + " number of client requests)."
             })
     private SimulationConfig config = SimulationConfig.DEFAULT;
 
@@ -84,7 +85,8 @@ public final class Simulate implements Callable<Integer> {
     @Option(
             names = "--diagram",
             paramLabel = "FILE",
-            description = "With --seed: draw the last steps before the failure or the healing, as SVG.")
+            description = "With --seed: draw the last steps before the failure, or before the cluster is"
+                    + " healed, as SVG.")
     private @Nullable Path diagram;
 
     @Option(names = "--out", paramLabel = "DIR", description = "Directory for failure reports (${DEFAULT-VALUE}).")

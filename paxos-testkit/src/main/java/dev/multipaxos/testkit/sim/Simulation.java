@@ -356,7 +356,7 @@ public final class Simulation {
         await(bound, "identity: every impostor is rejected and stops", healed, impostorFaults::areGone);
         await(
                 bound + MemberChanges.FORGOTTEN_MICROS,
-                "membership: a change is settled, and removed nodes stop",
+                "membership: a change completes, and removed nodes stop",
                 healed,
                 () -> {
                     healed.removeIf(SimulatedNode::isGone);
@@ -371,8 +371,8 @@ public final class Simulation {
         List<SimulatedNode> reading = new ArrayList<>(healed);
         await(
                 bound,
-                "liveness: a healed cluster executes a command from every member on all nodes, and serves a"
-                        + " read at every member",
+                "liveness: in a healed cluster, all nodes execute a command from every member,"
+                        + " and every member serves a read",
                 healed,
                 () -> {
                     if (now >= askAgainAt[0]) {
@@ -396,7 +396,8 @@ public final class Simulation {
         long settled = now + network.flightMicrosMax() + 10 * electionMicros;
         await(
                 bound,
-                "liveness: a healed cluster has one leader, with the highest priority among the eligible" + " nodes",
+                "liveness: a healed cluster has one leader, which has the highest priority"
+                        + " among the eligible nodes",
                 healed,
                 () -> now > settled && isWanted(leader(healed), healed));
         await(

@@ -60,12 +60,12 @@ public record SimulationConfig(
      */
     public SimulationConfig {
         if (sizeMin < 1 || sizeMax < sizeMin || sizeMax > SIZE_MAX) {
-            throw new IllegalArgumentException(
-                    "from " + sizeMin + " to " + sizeMax + " nodes: must be from at least 1 to at most " + SIZE_MAX);
+            throw new IllegalArgumentException("from " + sizeMin + " to " + sizeMax
+                    + " nodes: the range must not be empty, and must lie between 1 and " + SIZE_MAX);
         }
         if (commandsMax < 0 || unboundedEvery < 0) {
-            throw new IllegalArgumentException(
-                    commandsMax + " commands, unbounded every " + unboundedEvery + " seeds: must not be negative");
+            throw new IllegalArgumentException(commandsMax + " commands, unbounded every " + unboundedEvery
+                    + " seeds: neither number may be negative");
         }
         if (newcomers < 0 || newcomers > NEWCOMERS_MAX) {
             throw new IllegalArgumentException(newcomers + " newcomers: must be from 0 to " + NEWCOMERS_MAX);

@@ -155,7 +155,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         workload.check(
                 Objects.equals(found, next),
                 () -> "snapshot: captured at " + owner.get() + "; " + happened.size()
-                        + " commands and events later the original's next timer is " + next
+                        + " commands and events later, the original's next timer is " + next
                         + ", but the restored state machine's is " + found
                         + "; perhaps `snapshot` omits the deadlines");
     }

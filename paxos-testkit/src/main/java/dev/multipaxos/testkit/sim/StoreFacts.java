@@ -121,8 +121,8 @@ final class StoreFacts {
         addTo(wrong, unknown, " that had been removed or replaced by a snapshot");
         return wrong.isEmpty()
                 ? null
-                : "`open` returned " + slot + ", at which the library has " + due.size() + " entries, but there are "
-                        + String.join(", and ", wrong)
+                : "`open` returned " + slot + ", at which the library has " + due.size()
+                        + " entries, but the store's entries differ: " + String.join(", and ", wrong)
                         + ". `executed` must store the entries together with its slot, and `install` must"
                         + " replace all entries";
     }

@@ -184,7 +184,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void of_two_equal_excused_commands_the_one_that_returned_first_may_be_ordered_first() {
+    void of_two_equal_commands_whose_results_are_ignored_the_first_to_return_may_be_ordered_first() {
         List<Operation<Integer, Integer>> operations = new HistoryBuilder<Integer, Integer>()
                 .answered(1, 1, 10, 1, 9)
                 .answered(2, 2, 3, 1, 9)

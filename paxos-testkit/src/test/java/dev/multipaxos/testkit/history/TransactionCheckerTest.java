@@ -168,7 +168,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void a_deletion_of_unknown_outcome_explains_an_absence_and_then_counts_in_the_replay() {
+    void a_deletion_of_unknown_outcome_counts_as_committed_once_a_read_finds_the_key_absent() {
         Run run = new Run().ok(write("r", 1)).then(UNKNOWN, write("r", null), write("s", 2));
         run.ok(read("r", 1), read("s", null)).isSerializable();
         run.ok(read("r", null)).isSerializable();
@@ -177,7 +177,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void values_may_repeat_only_in_the_replay_and_only_if_the_outcomes_are_known() {
+    void written_values_may_repeat_only_in_the_timestamp_check_and_only_if_the_outcomes_are_known() {
         Run run = new Run().ok(write("r", 1));
         assertThat(byTimestamps(run.ok(write("r", 1)).history(), Order.ANY)).isEmpty();
         assertThatIllegalArgumentException()

@@ -94,7 +94,7 @@ class SimulationConfigTest {
     }
 
     @Test
-    void skipping_a_strike_does_not_move_the_other_strikes() {
+    void skipping_an_injected_fault_does_not_move_the_other_injected_faults() {
         SimulationConfig chaotic = SimulationConfig.parse("nodes=3,faults=none,force=KILL+PARTITION");
 
         List<String> all = strikes(chaotic);

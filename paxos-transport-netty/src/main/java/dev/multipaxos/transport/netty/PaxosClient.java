@@ -568,11 +568,11 @@ public final class PaxosClient<C, R> implements AutoCloseable {
             checkDuration(problems, "deadline", deadline);
             checkDuration(problems, "retryInterval", retryInterval);
             checkDuration(problems, "connectDeadline", connectDeadline);
-            check(problems, callsMax >= 1, "inFlight: " + callsMax + " calls must be at least 1");
+            check(problems, callsMax >= 1, "inFlight: " + callsMax + " calls is too few; the limit must be at least 1");
             check(
                     problems,
                     bytesMax >= 1 && bytesMax <= 1L << 40,
-                    "inFlight: " + bytesMax + " bytes must be between 1 and 2^40");
+                    "inFlight: " + bytesMax + " bytes is out of range; the limit must be between 1 and 2^40");
             check(
                     problems,
                     frameBytesMax >= 16 << 10 && frameBytesMax <= 128 << 20,

@@ -336,7 +336,7 @@ class PaxosClientTest extends LeakChecked {
                             PaxosException.DiskFull.class,
                             e -> assertThat(e.mayHaveBeenApplied()).isFalse())
                     .hasMessageContaining(" is full: no member accepted the command")
-                    .hasMessageContaining("Free space");
+                    .hasMessageContaining("Free up space");
             cluster.member(3).responseMode = ResponseMode.ANSWERS;
             cluster.lead(3);
             assertThat(patient.get(60, TimeUnit.SECONDS)).isEqualTo("patient#2");

@@ -343,7 +343,7 @@ class BrokenTransportsTest {
     @Test
     void a_transport_that_reorders_frames_is_caught() {
         assertThat(Contract.failureOf(ReversesEveryPair.class, ORDER))
-                .startsWith("while a connection lasts frames keep their order");
+                .startsWith("frames keep their order within one connection");
     }
 
     @Test

@@ -18,8 +18,8 @@ final class CopyMutants {
                 runtime(
                                 "execution/Execution",
                                 "SKIPPED_ANSWERS_COMPARED",
-                                "a member reports a digest of an interval's results although it skipped"
-                                        + " some of them by installing a snapshot",
+                                "a member reports a digest of an interval's results although it installed a"
+                                        + " snapshot and so skipped part of the interval",
                                 "digestAccumulator.skipped();",
                                 "")
                         .foundBy(
@@ -35,7 +35,7 @@ final class CopyMutants {
                 runtime(
                                 "divergence/DivergenceDetector",
                                 "HALF_IS_A_MAJORITY",
-                                "a member stops when only half of the replicas differ from its own",
+                                "a member stops when only half of the replicas differ from its own replica",
                                 ".count() > holders.size()",
                                 ".count() >= holders.size()")
                         .foundBy(ONE_MEMBER + "an_even_split_is_reported_and_stops_no_member"),

@@ -60,19 +60,20 @@ final class CoreMutants {
                 core(
                         "Acceptor",
                         "VOTE_ABOVE_THE_RING",
-                        "an acceptor votes for a slot beyond the end of its ring",
+                        "an acceptor votes for a slot beyond the end of its ring buffer",
                         "return; // Never grow the log to a slot number from the network. The watermark triggers catch-up.",
                         "vote(ballot, SlotRanges.of(slot, slot), effects); return; // to a slot number from the network; the watermark triggers catch-up"),
                 core(
                         "Acceptor",
                         "RING_OFF_BY_ONE",
-                        "an acceptor accepts one slot more than its ring holds, and overwrites the oldest" + " slot",
+                        "an acceptor accepts one slot more than its ring buffer holds, and overwrites"
+                                + " the oldest slot",
                         "if (slot > log.end()) {",
                         "if (slot > log.end() + 1) {"),
                 core(
                         "Acceptor",
                         "PROMISE_SKIPS_FIRST_SLOT",
-                        "a promise begins one slot too late",
+                        "the range of slots that a promise reports begins one slot too late",
                         "Math.max(coveredFrom, learner.chosenUpTo() + 1)",
                         "Math.max(coveredFrom, learner.chosenUpTo() + 2)"),
                 core(
@@ -143,7 +144,7 @@ final class CoreMutants {
                 core(
                         "Proposer",
                         "VOTES_OF_ANOTHER_SLOT",
-                        "a slot inherits the votes of the previous slot at the same position in the ring",
+                        "a slot inherits the votes of the previous slot at the same position in the ring buffer",
                         "votes[at(slot)] = 0;",
                         ""),
                 core(
@@ -167,7 +168,8 @@ final class CoreMutants {
                 core(
                         "Recovery",
                         "CLEARED_IS_EMPTY",
-                        "a slot counts as empty if a promise reports it as chosen or cleared without its" + " value",
+                        "a slot counts as empty if a promise omits its value because the slot is chosen"
+                                + " or no longer in memory",
                         "if ((complete & 1L << i) != 0 && chosenUpTo[i] < slot && knows(i, slot)) {",
                         "if ((complete & 1L << i) != 0 && knows(i, slot)) {"),
                 core(
@@ -219,8 +221,8 @@ final class CoreMutants {
                 core(
                         "Learner",
                         "WATERMARK_OF_ANY_BALLOT",
-                        "a watermark also marks values as chosen that were accepted at a ballot other than"
-                                + " the sender's",
+                        "a notice that slots are chosen is also applied to values that were accepted at"
+                                + " a ballot other than the sender's",
                         "if (log.isVotedAt(slot, ballot)) {",
                         "if (!log.isEmpty(slot)) {"),
                 core(
@@ -250,7 +252,8 @@ final class CoreMutants {
                 core(
                         "Compaction",
                         "HOLDS_BEFORE_IT_IS_RECORDED",
-                        "a node reports that it holds a prefix without recording the prefix in its journal",
+                        "a node reports that it holds a prefix of the log, but does not record that"
+                                + " prefix in its journal",
                         "            learner.recordChosenUpTo(effects);\n",
                         ""),
                 core(
@@ -321,13 +324,13 @@ final class CoreMutants {
                 core(
                         "CatchUp",
                         "CATCH_UP_FROM_MEMORY_ONLY",
-                        "catch-up does not read from the journal the slots that are no longer in memory",
+                        "catch-up does not fall back to the journal for slots that are no longer in memory",
                         "effects.readLog(from, first, Math.min(last, log.base()), bytesMax);",
                         ""),
                 core(
                         "Compaction",
                         "MEMORY_NEVER_FREED",
-                        "slots that all members hold are never cleared, so the ring fills up",
+                        "slots that all members hold are never removed from memory, so the ring buffer fills up",
                         "while (log.base() < held",
                         "while (log.base() < held && held < 0"));
     }
@@ -355,8 +358,8 @@ final class CoreMutants {
                 core(
                         "Replica",
                         "NO_STEP_DOWN",
-                        "a leader does not step down when it learns that a value other than its proposal"
-                                + " was chosen",
+                        "a leader does not step down when it learns that a value other than its own"
+                                + " proposal was chosen",
                         "campaign.stepDown(effects); // Step down before any further message is sent at that ballot.",
                         ""),
                 core(

@@ -50,7 +50,7 @@ final class DamageMutants {
                 core(
                                 "Replay",
                                 "OLDER_VOTE_INSTEAD_OF_THE_LOST",
-                                "replay treats the vote before a lost vote as the latest one",
+                                "when a vote is lost, replay treats the preceding vote as the latest one",
                                 "touched.values().removeIf(entry -> !entry.chosen());",
                                 "")
                         .foundBy("core.ReplayTest.an_older_vote_does_not_replace_a_lost_vote"),
@@ -151,7 +151,7 @@ final class DamageMutants {
                 runtime(
                                 "peer/Handshake",
                                 "ANOTHER_STORAGE_ADMITTED",
-                                "a node that returns with a different storage is admitted",
+                                "a node that returns with a different data directory is admitted",
                                 "if (known.storageId() != member.storageId()) {",
                                 "if (member.storageId() == 0) {")
                         .foundBy(
@@ -159,7 +159,7 @@ final class DamageMutants {
                 runtime(
                                 "peer/KnownStorage",
                                 "OLD_COPY_ADMITTED",
-                                "a node that returns with a stale copy of its storage is admitted",
+                                "a node that returns with a stale copy of its data directory is admitted",
                                 "if (at < least) {",
                                 "if (at < 0) {")
                         .foundBy(
@@ -167,7 +167,8 @@ final class DamageMutants {
                 runtime(
                                 "peer/BootstrapBarrier",
                                 "FOUNDING_GATE_OPEN_AT_ONCE",
-                                "a new storage votes before the other initial members have recorded its id",
+                                "a node with a new data directory votes before the other initial members have"
+                                        + " recorded its storage id",
                                 "this.over = confirmed || needed == 0;",
                                 "this.over = true;")
                         .foundBy(
@@ -175,8 +176,8 @@ final class DamageMutants {
                 runtime(
                                 "peer/BootstrapBarrier",
                                 "FOUNDED_BY_HALF",
-                                "a storage may vote when only half of the other initial members have"
-                                        + " recorded its id",
+                                "a node may vote when only half of the other initial members have recorded its"
+                                        + " storage id",
                                 "return others == 0 ? 0 : others / 2 + 1;",
                                 "return (others + 1) / 2;")
                         .foundBy(

@@ -81,8 +81,8 @@ final class EnduranceMutants {
                 core(
                                 "Proposer",
                                 "GAP_FILLS_MEMORY",
-                                "a leader keeps proposing after a slot that is not chosen, regardless of"
-                                        + " its memory limit",
+                                "a leader ignores its memory limit and keeps proposing while an earlier slot is"
+                                        + " not chosen",
                                 " || log.bytes() > parameters.memoryBytesMax()",
                                 "")
                         .foundBy("core.FlowTest.memory_stays_bounded_while_one_slot_reaches_no_follower"));

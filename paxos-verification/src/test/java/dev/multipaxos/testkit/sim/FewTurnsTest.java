@@ -31,7 +31,8 @@ class FewTurnsTest {
     }
 
     @Test
-    void a_single_command_completes_without_waking_the_loop_which_catches_up_at_the_next_tick() throws Exception {
+    void a_single_command_completes_without_waking_the_loop_and_the_loop_catches_up_at_the_next_tick()
+            throws Exception {
         SteppedNode<Long, Long> node = cluster.member(leader).node;
         CompletableFuture<Long> call = node.propose(1L, DEADLINE);
         cluster.settle();
@@ -54,7 +55,7 @@ class FewTurnsTest {
     }
 
     @Test
-    void sequential_calls_wrap_around_the_ring_without_a_tick() throws Exception {
+    void sequential_calls_wrap_around_the_slot_buffer_without_a_tick() throws Exception {
         for (int i = 0; i < 300; i++) {
             CompletableFuture<Long> call =
                     cluster.member(1 + i % SteppedCluster.SIZE).node.propose(1L, DEADLINE);

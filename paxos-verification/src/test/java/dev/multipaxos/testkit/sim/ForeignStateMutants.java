@@ -17,14 +17,15 @@ final class ForeignStateMutants {
                 runtime(
                                 "startup/StoreCheck",
                                 "STORE_OF_OTHER_DIRECTORY",
-                                "a store is accepted if only its cluster id matches",
+                                "a store is accepted merely because its cluster id matches",
                                 "binding.storageId() != storageId || ",
                                 "")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_starts_on_a_foreign_store"),
                 runtime(
                                 "startup/StoreCheck",
                                 "UNBOUND_STORE_JOINS",
-                                "a store without a binding is accepted beside an empty directory",
+                                "a store that is not bound to a cluster is accepted although the data directory"
+                                        + " is empty",
                                 "kind == Kind.UNBOUND && !hasLog && !mayBootstrap",
                                 "kind == Kind.UNBOUND && !hasLog && mayBootstrap")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_starts_on_a_foreign_store"),

@@ -50,7 +50,7 @@ class HostCatalogTest {
     }
 
     @Test
-    void a_host_cannot_announce_a_second_storage() {
+    void a_host_cannot_announce_a_second_storage_id() {
         CatalogMachine machine = new CatalogMachine(new Catalog());
         assertThat(machine.apply(AT, announce(1, 7)).refusal()).isEmpty();
         assertThat(machine.apply(AT, announce(1, 8)).refusal()).contains("is known with storage 7");

@@ -20,7 +20,7 @@ final class HostMutants {
                                 "the catalog accepts a second storage id for a host",
                                 "known.storageId() != host.storageId()",
                                 "false")
-                        .foundBy(CATALOG + "a_host_cannot_announce_a_second_storage"),
+                        .foundBy(CATALOG + "a_host_cannot_announce_a_second_storage_id"),
                 Mutant.runtime(
                                 "host/catalog/Catalog",
                                 "GROUP_ID_USED_TWICE",
@@ -246,7 +246,7 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/HostLoop",
                                 "BEATS_BEHIND_WORK",
-                                "host heartbeats are delayed until the end of a long turn",
+                                "host heartbeats are delayed until the end of a long event-loop iteration",
                                 "(i + 1) % GROUPS_AT_ONCE == 0",
                                 "false")
                         .foundBy(SHARING + "host_heartbeats_are_sent_in_the_middle_of_a_long_turn"),
@@ -295,7 +295,8 @@ final class HostMutants {
                 Mutant.runtime(
                                 "host/journal/SharedJournal",
                                 "TICKET_OF_ANOTHER_GROUP",
-                                "an fsync for another group counts for a vote that was appended after it",
+                                "a vote counts as durable because of another group's fsync, although it was"
+                                        + " appended after that fsync",
                                 "unsynced = true;",
                                 "unsynced |= number != 2;")
                         .foundBy(SWEEP + "each_group_recovers_its_own_votes_after_a_power_loss_on_all_hosts"),
@@ -340,7 +341,7 @@ final class HostMutants {
                                 "a second snapshot file for the same slot is discarded before it is" + " committed",
                                 "prove(reader);",
                                 "prove(reader); reader.close();")
-                        .foundBy(SWEEP + "a_large_snapshot_can_be_taken_again_at_the_same_slot_as_a_repair_does"),
+                        .foundBy(SWEEP + "a_large_snapshot_can_be_taken_twice_at_one_slot_which_a_repair_requires"),
                 Mutant.runtime(
                                 "host/journal/LogCopy",
                                 "COPY_LACKS_A_SLOT",

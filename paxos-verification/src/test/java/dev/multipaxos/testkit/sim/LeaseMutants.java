@@ -36,7 +36,7 @@ final class LeaseMutants {
                                 "oldest = askedAt.of(latest);",
                                 "")
                         .foundBy(
-                                "core.LeaseTest.with_five_members_the_older_of_the_two_latest_grants_determines_the_lease"),
+                                "core.LeaseTest.with_five_members_the_second_most_recent_grant_determines_the_end_of_the_lease"),
                 core(
                         "Lease",
                         "LEASE_NOT_AWAITED",

@@ -18,7 +18,7 @@ final class LevelMutants {
                                 "common = common.common(theirs);",
                                 "")
                         .foundBy(
-                                "runtime.peer.FeatureLevelUpgradeTest.the_version_is_raised_to_the_lowest_supported_one_once_all_members_are_connected"),
+                                "runtime.peer.FeatureLevelUpgradeTest.the_version_is_raised_to_the_highest_that_all_members_support_once_all_are_connected"),
                 runtime(
                         "execution/Execution",
                         "VERSION_NOT_IN_SNAPSHOT",

@@ -33,7 +33,7 @@ final class MemberMutants {
                                         + " configuration",
                                 "if (members.of(slot).isPhase2Quorum(votes[at(slot)])) {",
                                 "if (members.latest().isPhase2Quorum(votes[at(slot)])) {")
-                        .foundBy("core.DecidersTest.votes_are_counted_in_the_configuration_that_governs_the_slot"),
+                        .foundBy("core.DecidersTest.votes_are_counted_in_the_configuration_that_applies_to_the_slot"),
                 core(
                                 "Proposer",
                                 "CONFIGURATION_WHEN_ACCEPTED",
@@ -60,7 +60,7 @@ final class MemberMutants {
                 core(
                                 "VoterSet",
                                 "HALF_A_ZONE_VOTES",
-                                "half of the members of a zone are enough for its vote",
+                                "half of a zone's members are enough for the zone's vote",
                                 "2 * Long.bitCount(votes & zone) > Long.bitCount(zone)",
                                 "2 * Long.bitCount(votes & zone) >= Long.bitCount(zone)")
                         .foundBy("core.ZonesTest.phase_1_and_phase_2_quorums_intersect_in_every_small_cluster"),
@@ -109,16 +109,16 @@ final class MemberMutants {
                 core(
                                 "Members",
                                 "TWIN_REMEMBERED",
-                                "a node's promises and votes count for another node with the same id but a"
-                                        + " different storage",
+                                "a node's promises and votes count for another node with the same node id but a"
+                                        + " different storage id",
                                 "forget.accept(seat);",
                                 "")
                         .foundBy(
-                                "core.DecidersTest.a_promise_is_discarded_when_the_log_names_a_different_storage_for_its_sender"),
+                                "core.DecidersTest.a_promise_is_discarded_when_the_log_records_a_different_storage_id_for_its_sender"),
                 core(
                                 "Members",
                                 "TWIN_CAMPAIGNS",
-                                "a node campaigns although the log records a different storage for its id",
+                                "a node campaigns although the log records a different storage id for it",
                                 "return (of(slot).seats() & bit(self)) != 0 && (named == 0 || ownStorage == 0 || named == ownStorage);",
                                 "return (of(slot).seats() & bit(self)) != 0;")
                         .foundBy(
@@ -126,7 +126,7 @@ final class MemberMutants {
                 core(
                                 "Register",
                                 "OLD_ID_NEW_STORE",
-                                "a membership change assigns a different storage to an existing member",
+                                "a membership change assigns a different storage id to an existing member",
                                 "} else if (members.storage(voter.node()) != 0 && members.storage(voter.node()) != voter.storage()) {",
                                 "} else if (false) {")
                         .foundBy("core.ReconfigurationTest.only_valid_changes_in_the_log_take_effect"));
@@ -153,8 +153,8 @@ final class MemberMutants {
                 core(
                                 "Compaction",
                                 "HOLDS_FALLS_SILENT",
-                                "members do not report the prefix that they hold to a new leader, because"
-                                        + " all of it was cleared",
+                                "members do not report to a new leader which slots they hold, because all of"
+                                        + " those slots were removed from memory",
                                 "&& executed <= holdsOf(self)\n                && members.register().isSettled()) {",
                                 "&& executed <= holdsOf(self)) {")
                         .foundBy(
@@ -162,11 +162,11 @@ final class MemberMutants {
                 core(
                                 "Reconfiguration",
                                 "REMOVED_BEFORE_IT_IS_HELD",
-                                "the old members are released before the new members hold the log",
+                                "the old members are declared no longer needed before the new members hold the log",
                                 "boolean held = members.latest().isPhase2Quorum(compaction.holding(last));",
                                 "boolean held = true;")
                         .foundBy(
-                                "core.ReconfigurationTest.a_change_is_settled_when_the_new_members_hold_what_was_chosen_before"));
+                                "core.ReconfigurationTest.a_change_is_settled_when_the_new_members_report_that_they_hold_all_earlier_slots"));
     }
 
     /** Bugs in leases and read confirmation during a membership change. */
@@ -217,8 +217,8 @@ final class MemberMutants {
                 core(
                                 "CatchUp",
                                 "OWN_DISK_NEEDS_OTHERS",
-                                "a node that has lost part of its log reads the rest from its disk only"
-                                        + " after a peer has reported it",
+                                "a node that has lost part of its log reads the remaining slots from its disk"
+                                        + " only after a peer has reported those slots",
                                 "return prefix(fetch) < (fetch == lost ? log.base() : known());",
                                 "return prefix(fetch) < known();")
                         .foundBy(
@@ -257,8 +257,8 @@ final class MemberMutants {
                 runtime(
                                 "peer/Handshake",
                                 "PIN_BEATS_THE_LOG",
-                                "a member that first met a duplicate of a node rejects the storage that the"
-                                        + " log records for that node",
+                                "a member that was first in contact with a duplicate of a node rejects the"
+                                        + " storage id that the log records for that node",
                                 "boolean pinned = identity.isFounder(node) && members.storage(node) == 0;",
                                 "boolean pinned = true;")
                         .foundBy(
@@ -266,12 +266,12 @@ final class MemberMutants {
                 core(
                                 "Members",
                                 "PINNED_TWIN_IS_NAMED",
-                                "an initial member is recorded with a storage that completed a handshake"
-                                        + " but never took part",
+                                "an initial member is recorded with the storage id of a node that completed a"
+                                        + " handshake but never took part",
                                 "if (!register.isMember(node)) {",
                                 "if (true) {")
                         .foundBy(
-                                "core.ReconfigurationTest.an_initial_member_is_identified_by_the_storage_that_participates_in_the_protocol"));
+                                "core.ReconfigurationTest.the_storage_id_of_an_initial_member_is_that_of_the_process_that_takes_part_in_the_protocol"));
     }
 
     /** Bugs in recovering the membership after a restart. */

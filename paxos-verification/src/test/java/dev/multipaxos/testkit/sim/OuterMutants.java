@@ -39,7 +39,7 @@ final class OuterMutants {
                 runtime(
                         "loop/Driver",
                         "GATE_OPENS_ONE_RECORD_EARLY",
-                        "a message is sent as soon as the record before its own is durable",
+                        "a message is sent one journal record too early, before its own record is durable",
                         "parked.getFirst().ticket() <= durable",
                         "parked.getFirst().ticket() <= durable + 1"));
     }
@@ -50,7 +50,7 @@ final class OuterMutants {
                 wire(
                         "Values",
                         "BALLOT_WITHOUT_NODE",
-                        "the node of a ballot is lost when it is decoded",
+                        "a ballot loses its node id when it is decoded",
                         "return round == 0 ? Ballot.ZERO : new Ballot(round, node);",
                         "return round == 0 ? Ballot.ZERO : new Ballot(round, 1);"),
                 wire(

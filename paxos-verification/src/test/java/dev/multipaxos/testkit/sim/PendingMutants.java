@@ -7,7 +7,8 @@ import java.util.List;
 
 /** Bugs that the simulation cannot detect yet. Each entry gives the reason. */
 final class PendingMutants {
-    private static final String TURNS = "the simulator handles each message, and so each vote, in a separate turn";
+    private static final String TURNS =
+            "the simulator handles each message, and so each vote, in a separate event-loop" + " iteration";
     private static final String REDUNDANT = "the remaining inputs of the checksum still detect the corruption";
 
     private PendingMutants() {}

@@ -59,7 +59,7 @@ final class RangeMutants {
                 of(
                         "machine/RangeMachine",
                         "DECIDED_BELOW_PREPARED",
-                        "a commit's timestamp may be below a prepared one",
+                        "a commit's timestamp may be below a timestamp from the prepare phase",
                         "command.getSeen()));\n        if",
                         "command.hasDecide() ? 0 : command.getSeen()));\n        if"),
                 of(
@@ -107,7 +107,7 @@ final class RangeMutants {
                 of(
                         "client/Commit",
                         "READERS_ARE_NOT_CHECKED",
-                        "a read-only transaction is not certified",
+                        "the reads of a read-only transaction are not checked for changes",
                         "return check();",
                         "return completedFuture(UNCHANGED);"),
                 of(

@@ -30,9 +30,8 @@ final class ReadMutants {
                                 "a quorum read accepts responses from a configuration that is no longer in" + " effect",
                                 "members.of(round.upTo() + 1).equals(round.asked())",
                                 "round.isAnswered()")
-                        .foundBy(
-                                "core.QuorumReadsTest"
-                                        + ".a_read_needs_a_quorum_of_the_configuration_that_governs_the_slot_after_the_reported_one"),
+                        .foundBy("core.QuorumReadsTest"
+                                + ".a_read_needs_a_quorum_of_the_configuration_that_applies_after_the_reported_slot"),
                 core(
                                 "QuorumReads",
                                 "ANSWERS_WITH_LOST_VOTES",

@@ -33,13 +33,13 @@ final class RuntimeMutants {
                 runtime(
                         "session/Sessions",
                         "FLOOR_IGNORED",
-                        "a command below the session's floor is executed",
+                        "a command is executed although its sequence number is below the session's window",
                         "if (sequence < session.floor) {",
                         "if (sequence < 0) {"),
                 runtime(
                         "session/Sessions",
                         "WINDOW_IGNORED",
-                        "a command far ahead of the session's floor is executed",
+                        "a command is executed although its sequence number is far ahead of the session's window",
                         "if (sequence - session.floor >= window) {",
                         "if (sequence - session.floor == Long.MAX_VALUE) {"),
                 runtime(
@@ -177,7 +177,7 @@ final class RuntimeMutants {
                 runtime(
                         "calls/PendingProposals",
                         "REFUSED_FOR_ANOTHER_FORWARD",
-                        "the rejection of one forward is applied to all forwarded calls",
+                        "the rejection of one forwarding message is applied to all forwarded calls",
                         "&& call.forward() == id) {",
                         "&& call.forward() != 0) {"),
                 runtime(
@@ -189,7 +189,7 @@ final class RuntimeMutants {
                 runtime(
                         "calls/Forwarder",
                         "REFUSED_AND_PROPOSED",
-                        "a forward is rejected although its commands have been proposed",
+                        "a forwarding message is rejected although its commands have been proposed",
                         "public void proposed(int proposedBytes) {}",
                         """
                         public void proposed(int proposedBytes) {

@@ -122,8 +122,8 @@ final class SnapshotMutants {
                 runtime(
                                 "journal/JournalWriter",
                                 "PINS_NOT_RESTATED",
-                                "journal truncation loses the peers' storage ids and the record that this"
-                                        + " storage may vote",
+                                "journal truncation loses the peers' storage ids and the record that this node"
+                                        + " may vote",
                                 "for (RuntimeRecord record : journalMetadata.notes()) {",
                                 "for (RuntimeRecord record : List.<RuntimeRecord>of()) {")
                         .foundBy(
@@ -197,7 +197,7 @@ final class SnapshotMutants {
                                 "held <= Math.min(slot, top); held++) {",
                                 "held <= (slot > base + 1 ? top : Math.min(slot, top)); held++) {")
                         .foundBy(
-                                "core.InstalledTest.votes_after_the_snapshot_are_kept_and_the_prefix_extends_over_chosen_slots"),
+                                "core.InstalledTest.votes_after_the_snapshot_are_kept_and_chosen_slots_that_follow_it_are_executed"),
                 runtime(
                                 "execution/Applier",
                                 "INSTALLED_TOLD_TOO_LATE",

@@ -28,27 +28,27 @@ class ExplorerTest {
     }
 
     @Test
-    void two_leaders_one_slot_and_a_crash_are_safe_in_every_state() {
+    void every_state_is_safe_with_two_leaders_one_slot_and_a_crash() {
         assertFinishedAndSafe(new Bounds(3, 2, 2, 1, 1, 1, false, true), 4_000);
     }
 
     @Test
-    void two_leaders_and_two_slots_are_safe_in_every_state() {
+    void every_state_is_safe_with_two_leaders_and_two_slots() {
         assertFinishedAndSafe(new Bounds(3, 2, 2, 2, 2, 0, false, true), 10_000);
     }
 
     @Test
-    void two_slots_in_a_window_of_one_are_safe_in_every_state() {
+    void every_state_is_safe_with_two_slots_and_a_window_of_one_slot() {
         assertFinishedAndSafe(new Bounds(3, 1, 2, 2, 1, 0, false, true), 1_000);
     }
 
     @Test
-    void three_ballots_are_safe_in_every_state() {
+    void every_state_is_safe_with_three_ballots() {
         assertFinishedAndSafe(new Bounds(3, 2, 3, 1, 1, 0, false, true), 10_000);
     }
 
     @Test
-    void a_slow_disk_and_a_crash_are_safe_in_every_state() {
+    void every_state_is_safe_with_a_slow_disk_and_a_crash() {
         assertFinishedAndSafe(new Bounds(3, 1, 2, 1, 1, 1, true, true), 3_000);
     }
 

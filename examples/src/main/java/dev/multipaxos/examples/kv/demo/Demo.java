@@ -198,7 +198,7 @@ public final class Demo implements Callable<Integer> {
                 meter.latencyMillis(99),
                 meter.latencyMillis(100));
         line(out, "gap", "%d ms without a response when the leader was killed", failover.gapMillis());
-        line(out, "leader", "server %d before, server %d after", failover.before(), failover.after());
+        line(out, "leader", "server %d before the kill, server %d after it", failover.before(), failover.after());
         line(out, "replaced", "%s", replacement);
         line(out, "", "at most %d ms without a response during the replacement", replacementGapMillis);
         for (KvAnswer.ServerStatus status : statuses) {

@@ -241,7 +241,8 @@ public final class Soak implements Callable<Integer> {
                 throw new CommandFailed(
                         Kv.FAILED, "server " + id + " stopped without reporting its removal; see its log");
             }
-            printEvent("Server " + id + ", which was removed, has stopped by itself, and again after another start");
+            printEvent("Server " + id + ", which was removed, stopped by itself, and stopped again when it was"
+                    + " restarted");
         }
     }
 

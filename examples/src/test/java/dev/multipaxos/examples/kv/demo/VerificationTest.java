@@ -41,7 +41,7 @@ class VerificationTest {
     }
 
     @Test
-    void acknowledged_writes_applied_once_and_unknown_writes_at_most_once_pass() {
+    void verification_passes_if_acknowledged_writes_are_applied_once_and_unknown_writes_at_most_once() {
         ledger.note(0, Ledger.WriteOutcome.ACKNOWLEDGED);
         ledger.note(1, Ledger.WriteOutcome.UNKNOWN);
         ledger.note(2, Ledger.WriteOutcome.ACKNOWLEDGED);

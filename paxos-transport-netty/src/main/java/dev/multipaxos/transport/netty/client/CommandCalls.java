@@ -224,7 +224,7 @@ public final class CommandCalls<R> {
                 fail(
                         call,
                         new PaxosException.SessionExpired(
-                                "session " + session.id() + " had expired when its command " + call.sequence()
+                                "session " + session.id() + " had already expired when its command " + call.sequence()
                                         + " was reached in the log",
                                 !onlyTry));
             case ALREADY_ACKNOWLEDGED ->
@@ -352,7 +352,7 @@ public final class CommandCalls<R> {
         return diskFull.isEmpty()
                 ? null
                 : new PaxosException.DiskFull(
-                        diskFull + ": no member accepted the command. Free space on that disk, or make a member with"
+                        diskFull + ": no member accepted the command. Free up space on that disk, or make a member with"
                                 + " free space reachable");
     }
 

@@ -23,9 +23,9 @@ final class KnownInstance {
     @Nullable
     String problem(long reported) {
         if (InstanceId.differ(instanceId, reported)) {
-            return "it belongs to another cluster that was bootstrapped with the same configuration as the"
-                    + " cluster that this client has used. If the cluster was recreated on purpose, create a"
-                    + " new client";
+            return "it belongs to another cluster than the one that this client has used, although"
+                    + " both were bootstrapped with the same configuration. If the cluster was"
+                    + " recreated on purpose, create a new client";
         } else if (InstanceId.isKnown(instanceId) && reported == InstanceId.PENDING) {
             return "it has not applied any command: it is still catching up, or the cluster was recreated on empty"
                     + " directories. If that was on purpose, create a new client";

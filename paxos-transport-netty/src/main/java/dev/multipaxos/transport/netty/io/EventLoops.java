@@ -183,7 +183,8 @@ public final class EventLoops implements AutoCloseable {
             if (loop.inEventLoop()) {
                 throw new IllegalStateException(
                         "close() was called by " + Thread.currentThread().getName()
-                                + ", which it would have to wait for: call it from another thread");
+                                + ", a thread that would have to wait for its own termination: call close() from"
+                                + " another thread");
             }
         });
     }

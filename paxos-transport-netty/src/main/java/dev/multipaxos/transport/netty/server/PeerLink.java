@@ -355,7 +355,8 @@ public final class PeerLink {
 
         @Override
         public void onData(Bytes frame) throws FrameException {
-            throw new FrameException("sent data on a connection that it did not open, where it may only respond");
+            throw new FrameException(
+                    "sent data on a connection that it did not open; on such a connection it may" + " only respond");
         }
 
         @Override

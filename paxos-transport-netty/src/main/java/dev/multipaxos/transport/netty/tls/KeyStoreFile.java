@@ -85,7 +85,7 @@ public final class KeyStoreFile implements TlsFiles {
         if (keys.size() != 1 || authorities.isEmpty()) {
             throw new IOException("the key store " + file + " has the keys " + keys + " and " + authorities.size()
                     + " trusted certificates, but needs exactly one key and the certificate of the CA that"
-                    + " signs the peers' certificates. Add the latter with keytool -importcert -alias ca"
+                    + " signs the peers' certificates. Add the CA's certificate with keytool -importcert -alias ca"
                     + " -file ca.pem");
         }
         Certificate[] chain = store.getCertificateChain(keys.get(0));

@@ -166,7 +166,7 @@ final class PemFile {
         } else if (isKeyStore()) {
             return "it is a key store, which Tls.keyStore reads";
         } else if (text.strip().startsWith(BEGIN_IN_BASE64)) {
-            return "it is a PEM file encoded in Base64 once more; decode it with base64 -d";
+            return "it is a PEM file with an extra layer of Base64 encoding; decode it with base64 -d";
         }
         return "it is neither PEM nor DER";
     }

@@ -241,9 +241,9 @@ public final class ClientRuntime<R> implements ServerLink.User, ClientThread.Wor
      */
     private void onDescription(ClientMessage.Description members) {
         if (!changes.onDescription(members)) {
-            link.failed("it belongs to a different cluster than the previous servers, although both have the"
-                    + " same bootstrap configuration: one was bootstrapped by running an old command on empty"
-                    + " directories");
+            link.failed("it belongs to a different cluster than the previous servers, although both"
+                    + " have the same bootstrap configuration: one of the two clusters was"
+                    + " bootstrapped by running an old start command on empty directories");
         } else if (changes.isBehind()) {
             flush();
         } else {

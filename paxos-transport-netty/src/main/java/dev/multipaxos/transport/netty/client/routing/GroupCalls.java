@@ -237,7 +237,7 @@ final class GroupCalls implements Route {
         } else {
             tryAnotherHost("the group is on hosts " + hosts + ", of which "
                     + hosts.stream().filter(links.connected()::contains).toList()
-                    + " are reachable, and does not run on host " + from);
+                    + " are reachable; the group does not run on host " + from);
         }
     }
 
@@ -286,7 +286,7 @@ final class GroupCalls implements Route {
                 commands.add(call);
             } else {
                 call.fail(new PaxosException.OutcomeUnknown(
-                        this + " was removed; it may have executed the command before that"));
+                        this + " was removed; it may have executed the command before its removal"));
             }
             return true;
         });
@@ -417,8 +417,8 @@ final class GroupCalls implements Route {
             leave(
                     host != 0
                             ? "it does not respond"
-                            : "it has not reported the group's location; for an unknown name it needs"
-                                    + " a majority of the hosts");
+                            : "it has not reported the group's location; to look up a name that it does not"
+                                    + " know, it needs a majority of the hosts");
         } else if (queries.hasTimedOut(now, 2 * shared.retryNanos)) {
             queries.onLost();
         }
