@@ -329,7 +329,7 @@ class HostClientTest {
     }
 
     @Test
-    void clients_reach_neither_the_catalog_nor_the_operations_of_a_group() throws WireException {
+    void clients_can_send_neither_commands_to_the_catalog_group_nor_admin_requests_to_a_group() throws WireException {
         Transport transport = NettyTransport.tcp();
         try (PaxosHost host = alone().types(COUNTER).transport(transport).start()) {
             host.create(COUNTER, "alice").join();

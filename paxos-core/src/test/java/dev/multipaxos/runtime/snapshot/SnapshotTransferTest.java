@@ -422,7 +422,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void the_log_that_a_receiver_needs_is_kept_until_it_is_served_or_the_receiver_times_out() {
+    void the_log_after_a_snapshot_is_kept_until_the_receiver_has_fetched_that_log_or_timed_out() {
         SnapshotSender sender = sender(1, RATE);
         senders[1] = sender;
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));

@@ -52,9 +52,9 @@ public final class Trimmer {
     public static void check(GroupTrim trim, long keep, long durable) {
         for (long position : new long[] {trim.restatedFrom(), trim.copiedFrom()}) {
             if (trim.group() <= 0 || trim.upTo() < 0 || position < 0 || position > durable || keep < 0) {
-                throw new IllegalArgumentException("group " + trim.group() + " must be positive, slot " + trim.upTo()
-                        + " and " + keep + " bytes to keep must not be negative, and position " + position
-                        + " must be from 0 to " + durable + ", the durable end of the journal");
+                throw new IllegalArgumentException("invalid trim: group=" + trim.group() + " (must be positive), slot="
+                        + trim.upTo() + " and keepBytes=" + keep + " (must not be negative), position=" + position
+                        + " (must be from 0 to " + durable + ", the durable end of the journal)");
             }
         }
     }

@@ -88,7 +88,7 @@ final class LeakMutants {
                 runtime(
                         "calls/Batcher",
                         "WAITING_BYTES_CREEP",
-                        "the count of waiting bytes falls by one byte too few when commands enter a batch",
+                        "when commands enter a batch, the count of waiting bytes stays one byte too high",
                         "waitingBytes -= next.bytes();",
                         "waitingBytes -= next.bytes() - 1;"),
                 runtime(
@@ -141,6 +141,6 @@ final class LeakMutants {
                                 silent,
                                 silent + " && !sending.over")
                         .foundBy(
-                                "runtime.snapshot.SnapshotTransferTest.the_log_that_a_receiver_needs_is_kept_until_it_is_served_or_the_receiver_times_out"));
+                                "runtime.snapshot.SnapshotTransferTest.the_log_after_a_snapshot_is_kept_until_the_receiver_has_fetched_that_log_or_timed_out"));
     }
 }
