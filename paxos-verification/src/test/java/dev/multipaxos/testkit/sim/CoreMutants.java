@@ -61,8 +61,8 @@ final class CoreMutants {
                         "Acceptor",
                         "VOTE_ABOVE_THE_RING",
                         "an acceptor votes for a slot beyond the end of its ring buffer",
-                        "return; // Never grow the log to a slot number from the network. The watermark triggers catch-up.",
-                        "vote(ballot, SlotRanges.of(slot, slot), effects); return; // to a slot number from the network; the watermark triggers catch-up"),
+                        "if (slot > log.end()) {",
+                        "if (slot > log.end()) { vote(ballot, SlotRanges.of(slot, slot), effects);"),
                 core(
                         "Acceptor",
                         "RING_OFF_BY_ONE",

@@ -37,17 +37,11 @@ final class NettyMutants {
                                 call.lost();
                                             resend = true;
                                         });
-                                    }
-
-                                    /** Handles a disconnect. A pending request to close the session can no longer get a response. */\
                                 """,
                                 """
                                 session.remove(call);
                                             waiting.add(call);
                                         });
-                                    }
-
-                                    /** Handles a disconnect. A pending request to close the session can no longer get a response. */\
                                 """)
                         .foundBy(FAULTY_NETWORK),
                 netty(
