@@ -155,8 +155,8 @@ final class GroupsCluster implements AutoCloseable {
     }
 
     /**
-     * Returns the size of a file or directory. Uses {@link File} because that class does not throw if a file is deleted
-     * concurrently; it reports a length of 0.
+     * Returns the size of a file or directory. Uses {@link File} because that class reports a length of 0, instead of
+     * throwing, if a file is deleted concurrently.
      */
     private static long bytes(File file) {
         File[] inside = file.listFiles();

@@ -209,7 +209,7 @@ final class GroupsSteps {
         untilChosen(orphans);
         watch.stop(row);
         put(row, "groups", orphans.size());
-        // The groups that only lost a follower must also make progress.
+        // The groups that lost a follower rather than their leader must also make progress.
         untilChosen(all);
     }
 
@@ -250,7 +250,7 @@ final class GroupsSteps {
         }
     }
 
-    /** Returns, for each process, the groups that it leads among the first {@code groups} groups. */
+    /** Returns the groups that each process leads. Only the first {@code groups} groups are considered. */
     private List<List<Integer>> led(int groups) throws Exception {
         Set<Integer> taken = new HashSet<>();
         return cluster.askAll("led").stream()
@@ -286,7 +286,10 @@ final class GroupsSteps {
         TimeUnit.MICROSECONDS.sleep((long) (seconds * 1e6));
     }
 
-    /** Measures elapsed time, and the CPU time that the cluster and the rest of the machine use during it. */
+    /**
+     * Measures the length of an interval, and how much CPU time the cluster and the rest of the machine use in that
+     * interval.
+     */
     private final class Stopwatch {
         private final double own = cluster.cpuSeconds();
         private final double machine = Proc.machineCpuSeconds();

@@ -130,8 +130,8 @@ public final class GroupsWorker {
     }
 
     /**
-     * Writes one command to each given group for which this process accepts commands. Returns the groups that chose the
-     * command.
+     * Writes one command to each of the given groups, skipping the groups for which this process does not accept
+     * commands. Returns the groups in which the command was chosen.
      */
     private Stream<Integer> touch(List<Integer> which) throws InterruptedException {
         Queue<Integer> chosen = new ConcurrentLinkedQueue<>();

@@ -20,7 +20,7 @@ public final class Maps implements Comparison {
      */
     private static final double DRIVER_SECONDS = 15;
 
-    /** The warm-up time of a step on a cluster that is already warm. */
+    /** The warm-up time of a step if the cluster has already been warmed up. */
     private static final double SETTLE_SECONDS = 2;
 
     private Maps() {}

@@ -25,7 +25,7 @@ interface Bank extends AutoCloseable {
         return true;
     }
 
-    /** Returns the balances on each node, after the node has executed all acknowledged transfers. */
+    /** Waits until each node has executed all acknowledged transfers, and returns the balances on each node. */
     List<long[]> balances() throws Exception;
 
     /** Returns whether this system reports {@link Outcome#conflicts}. */

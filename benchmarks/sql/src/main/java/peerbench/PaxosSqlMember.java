@@ -54,7 +54,7 @@ final class PaxosSqlMember implements AutoCloseable {
         });
     }
 
-    /** Returns the balances, after this member has executed all acknowledged transfers. */
+    /** Waits until this member has executed all acknowledged transfers, and returns the balances. */
     long[] balances() {
         return database.query(Consistency.LINEARIZABLE, "SELECT balance FROM account ORDER BY id").stream()
                 .mapToLong(row -> row.getLong("balance"))

@@ -49,7 +49,8 @@ final class Teller implements AutoCloseable {
         for (int conflicts = 0; ; conflicts++) {
             try {
                 if (conflicts > 0) {
-                    connection.rollback(); // Galera may also report an abort here.
+                    // This is inside the try block because the rollback can also fail with a Galera abort.
+                    connection.rollback();
                 }
                 boolean paid = tryTransfer(from, to, amount);
                 connection.commit();

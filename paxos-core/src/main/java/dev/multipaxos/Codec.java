@@ -36,8 +36,8 @@ public interface Codec<T> {
     /**
      * Decodes a value. This method must accept the bytes that any other member encodes, even if that member runs an
      * older version of the application. It must throw on invalid input and must have no side effects. If a chosen
-     * (committed) command cannot be decoded, every member stops. To prevent this, a member decodes each command that it
-     * receives before the command enters the log.
+     * (committed) command cannot be decoded, every member stops. To prevent this, a member that receives a command
+     * decodes it before the command enters the log.
      *
      * @param bytes the output of {@link #encode}
      * @return the value

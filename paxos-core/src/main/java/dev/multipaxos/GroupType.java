@@ -99,8 +99,8 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Validates a name. Names are compared exactly, so an invisible character would make two names that look the same
-     * differ. Such characters are therefore rejected.
+     * Validates a name. Names are compared exactly, so with invisible characters two different names could look the
+     * same. Such characters are therefore rejected.
      */
     static String checkName(String of, String name) {
         int bytes = Bytes.utf8(Objects.requireNonNull(name, "name")).length();

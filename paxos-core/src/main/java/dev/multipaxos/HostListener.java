@@ -16,7 +16,7 @@ public interface HostListener {
     default void groupStopped(String group, Throwable cause) {}
 
     /**
-     * Called when five seconds have passed during which this host knew no leader for a group.
+     * Called when this host has known no leader of a group for five seconds.
      *
      * @param group the group's name
      */

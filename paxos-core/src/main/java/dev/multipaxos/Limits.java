@@ -58,7 +58,7 @@ public record Limits(
     public static final long SESSION_ANSWERS_BYTES_MAX = 32L << 20;
 
     /**
-     * The memory that is reserved for the cached results of sessions. While a snapshot is being written, it retains the
+     * The memory that is reserved for the cached results of sessions. A snapshot that is being written keeps the
      * results as they were at the snapshot's slot, so the results may be in memory twice.
      */
     private static final long ANSWERS_SHARE_BYTES = 2 * SESSION_ANSWERS_BYTES_MAX;
@@ -101,8 +101,8 @@ public record Limits(
     }
 
     /**
-     * Returns the smallest memory limit at which the largest frame fits into the share of memory for a client's
-     * incoming frames; see {@link #problems}.
+     * Returns the smallest valid memory limit. A share of the memory is set aside for a client's incoming frames, and
+     * the largest frame must fit into that share; see {@link #problems}.
      */
     private long memoryBytesMin() {
         return ANSWERS_SHARE_BYTES + 2L * PARTS * frameBytes;

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * member, and the methods do not block.
  *
  * <p>A node must be running before it can become a member: start it on an empty directory with {@link
- * PaxosNode.Builder#join}. After a change has requested its addition, the node becomes a member as soon as it has
- * caught up. A request lists only the nodes to add to or remove from the current membership, and requests are applied
- * one at a time. Two operators therefore cannot undo each other's changes. The new membership uses majority quorums
- * unless {@link #withQuorums} specifies other quorum sizes.
+ * PaxosNode.Builder#join}. Then request a change that adds the node. The node becomes a member as soon as it has caught
+ * up. A request lists only the nodes to add to or remove from the current membership, and requests are applied one at a
+ * time. Two operators therefore cannot undo each other's changes. The new membership uses majority quorums unless
+ * {@link #withQuorums} specifies other quorum sizes.
  *
  * <p>This class is immutable and thread-safe.
  */

@@ -112,8 +112,9 @@ public interface NodeListener {
     /**
      * Called when the members detect replica divergence: their state machines differ although they have applied the
      * same log. Either a machine has faulty memory or the state machine is not deterministic; see {@code
-     * docs/guide/differing-copies.md}. This event means that this node keeps running. A node that stops because of the
-     * divergence calls {@link #stopped} instead. The event is repeated once an hour while the same members differ.
+     * docs/guide/differing-copies.md}. This method is called only if this node keeps running. A node that stops because
+     * of the divergence calls {@link #stopped} instead. The event is repeated once an hour while the same members
+     * differ.
      *
      * @param what a human-readable description of the affected members and slots, with advice
      */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * from a deprecated constructor, there is no other way to create a status or one of its parts, such as {@link Log}.
  * Later versions can therefore add values without breaking callers.
  *
- * <p>Jackson and other libraries that read JavaBeans serialise a status as the flat list of properties that {@link
+ * <p>JavaBeans libraries such as Jackson serialise a status as a flat list of properties, which {@link
  * NodeStatusProperties} defines.
  */
 public final class NodeStatus extends NodeStatusProperties {
@@ -64,8 +64,8 @@ public final class NodeStatus extends NodeStatusProperties {
 
         /**
          * {@return the {@linkplain StateMachine.Context#logTime log time} after the last applied slot; the epoch if no
-         * slot has been applied} The difference between the values of two members shows how far one member lags behind
-         * the other.
+         * slot has been applied} The difference between the log times of two members shows how far one member lags
+         * behind the other.
          */
         Instant time();
 
@@ -160,9 +160,9 @@ public final class NodeStatus extends NodeStatusProperties {
     /** The node's view of the membership. */
     public sealed interface Members {
         /**
-         * {@return during the bootstrap, the ids of the initial members that have not yet recorded the id of this
-         * node's data directory} The node does not vote until a majority of the other initial members have recorded
-         * that id. From then on, the list is empty.
+         * {@return the ids of the initial members that this node is waiting for during the bootstrap} These members
+         * have not yet recorded the id of this node's data directory. The node does not vote until a majority of the
+         * other initial members have recorded that id. From then on, the list is empty.
          */
         List<Integer> awaitedFounders();
 

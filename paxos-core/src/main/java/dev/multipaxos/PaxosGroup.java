@@ -150,8 +150,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
 
     /**
      * Moves the group's replica from one host to another while the group keeps serving requests. This method may be
-     * called on any host. Requests that are pending on the old host when the group leaves it fail with {@link
-     * PaxosException.NodeStopped}.
+     * called on any host. When the group leaves the old host, the requests that are still pending there fail with
+     * {@link PaxosException.NodeStopped}.
      *
      * @param from the host that gives up its replica; this host may be down
      * @param to a host that does not run the group, or the same host as {@code from}. If the two hosts are the same,

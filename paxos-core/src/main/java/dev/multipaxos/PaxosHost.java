@@ -106,8 +106,8 @@ public final class PaxosHost implements AutoCloseable {
      * @param <R> the type of results
      * @return the handle
      * @throws IllegalArgumentException if {@code type} is not one of the objects that the host was started with, or if
-     *     the name is invalid. A name must not be empty, be longer than {@link GroupType#NAME_BYTES_MAX}, contain
-     *     control characters, or start or end with a space
+     *     the name is invalid. A name is invalid if it is empty, is longer than {@link GroupType#NAME_BYTES_MAX},
+     *     contains control characters, or starts or ends with a space
      */
     public <S extends StateMachine<C, R>, C, R> PaxosGroup<S, C, R> group(GroupType<S, C, R> type, String name) {
         check(type);
@@ -149,9 +149,9 @@ public final class PaxosHost implements AutoCloseable {
      * The operation continues even if any host crashes.
      *
      * @param host the id of the host; the id cannot be reused afterwards
-     * @return a future that completes, once the host's data directory can be deleted, with the number of groups that
-     *     this call has moved. The future fails with {@link PaxosException.OutcomeUnknown} if the operation takes more
-     *     than one hour
+     * @return a future that completes once the host's data directory can be deleted. Its value is the number of groups
+     *     that this call has moved. The future fails with {@link PaxosException.OutcomeUnknown} if the operation takes
+     *     more than one hour
      */
     public CompletableFuture<Integer> retire(int host) {
         return runtime.calls().retire(host);
@@ -161,8 +161,8 @@ public final class PaxosHost implements AutoCloseable {
      * Moves groups until all reachable hosts run about the same number of groups. Use this method, for example, after
      * adding a host.
      *
-     * @return a future that completes with the number of moves once no group is moving. The future fails in the same
-     *     way as the future of {@link #retire}
+     * @return a future that completes once no group is moving. Its value is the number of moves. The future fails in
+     *     the same way as the future of {@link #retire}
      */
     public CompletableFuture<Integer> spread() {
         return runtime.calls().spread();
@@ -211,8 +211,8 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Registers a meter for all groups of a type on this host, like {@link PaxosNode#addMeter}. Several threads call
-     * the meter concurrently. The meter receives no fsync events, because groups of all types share the journal, so an
-     * fsync belongs to no single type.
+     * the meter concurrently. Groups of all types share the journal, so an fsync belongs to no single type. The meter
+     * therefore receives no fsync events.
      *
      * @param type one of this host's types
      * @param meter the meter, which must not block

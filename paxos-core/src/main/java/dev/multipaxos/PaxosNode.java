@@ -227,8 +227,8 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     /**
      * Takes a snapshot of this node's state machine, and deletes the part of the journal that {@link Retention} does
      * not keep. The node also takes snapshots automatically as its journal grows; use this method before maintenance.
-     * If a snapshot is already in progress, the call causes a second snapshot, unless no slot has been applied since
-     * the first snapshot began.
+     * If a snapshot is already in progress, the call causes a second snapshot only if a slot has been applied since the
+     * first snapshot began.
      *
      * @return a future that completes once the snapshot is durable. Its value is the last slot in the snapshot, or 0 if
      *     no slot has been applied. The future fails immediately with {@link PaxosException.Overloaded}, or later with
@@ -424,8 +424,8 @@ public final class PaxosNode<C, R> implements AutoCloseable {
          *
          * <p>If the data directory is empty, the node asks the seeds for the list of members. It then follows the log
          * without voting until it is added through {@link PaxosNode#members}. If the directory already contains data,
-         * the node resumes from that data, and uses the seeds to find members whose addresses have changed. This method
-         * therefore suits every start except the first start of a cluster.
+         * the node resumes from that data, and uses the seeds to find members whose addresses have changed. You can
+         * therefore use this method whenever a node starts, except when the cluster starts for the first time.
          *
          * @param self this node's id, the address at which peers reach the node, and the node's zone if the cluster
          *     uses zones. No other member may ever have had this id
@@ -529,9 +529,9 @@ public final class PaxosNode<C, R> implements AutoCloseable {
 
         /**
          * Sets this member's priority for leadership. The default is 0. The member with the highest priority becomes
-         * the leader once it has met three conditions for eight election timeouts ({@link Timing#electionTimeout}): it
-         * is connected, it is up to date, and it has free disk space. Until then, and whenever that member is
-         * unavailable, another member leads. No request fails because of the leadership transfer.
+         * the leader once it has been connected, been up to date and had free disk space for a period of eight election
+         * timeouts ({@link Timing#electionTimeout}). Until then, and whenever that member is unavailable, another
+         * member leads. No request fails because of the leadership transfer.
          *
          * @param priority any number. For example, give a higher priority to a member that is close to most clients
          * @return this builder
@@ -558,11 +558,11 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Sets whether to clear the marker that prevents a node from starting on a data directory that its peers have
-         * refused. The default is false.
+         * Sets whether to clear the refusal marker. This marker prevents a node from starting on a data directory that
+         * the node's peers have refused. The default is false.
          *
          * <p>When peers refuse a directory as out of date, the node writes this marker, because using the directory
-         * could lose acknowledged commands. However, the refusal is false if those peers belonged to a clone of the
+         * could lose acknowledged commands. However, the refusal is mistaken if those peers belonged to a clone of the
          * whole cluster, started from copied disks. In that case, stop the clone and start this node once with this
          * option set to true. If a real member then refuses the directory, the node stops again. You can also use this
          * option for a directory that was refused because its state diverged, provided that you know that the state in

@@ -11,9 +11,9 @@ import java.io.OutputStream;
 public interface Snapshot {
 
     /**
-     * Writes the captured state. This method runs on a library thread other than the apply thread. The node does not
-     * find out whether {@code restore} can read all of the output until the node restarts. As a fallback until then,
-     * the node retains the journal that was written since the previous snapshot, up to the limit {@link
+     * Writes the captured state. This method runs on a library thread other than the apply thread. Until the node
+     * restarts, it does not know whether {@code restore} can read all of the output. As a fallback until then, the node
+     * retains the journal that was written since the previous snapshot, up to the limit {@link
      * Retention#unverifiedSnapshotLogBytes}.
      *
      * @param out the destination, which does not need to be closed or buffered. If you wrap {@code out} in another

@@ -16,9 +16,9 @@ import java.util.List;
  *     and a longer interval delays retransmission
  * @param election the election timeout T. A follower starts an election when it has not heard from a leader for a
  *     random time in [T, 2T). The timeout must be between 4 × {@code heartbeat} and 10 minutes, and the default is 250
- *     ms. A shorter timeout speeds up failover, but causes needless elections if a machine stalls, or garbage
- *     collection pauses the process, for as long as the timeout. During repeated elections, T grows up to eightfold and
- *     later shrinks again automatically
+ *     ms. A shorter timeout speeds up failover. However, a machine stall or a garbage collection pause that lasts as
+ *     long as the timeout causes a needless election. During repeated elections, T grows up to eightfold and later
+ *     shrinks again automatically
  * @param callDeadline the default request timeout. The range is 1 ms to 1 day, and the default is 10 s. With a shorter
  *     timeout, more requests end without a result. With a longer timeout, more requests wait while there is no leader
  * @param lease the duration of the lease that the leader requests with every heartbeat. The leader needs a lease to
@@ -32,7 +32,7 @@ import java.util.List;
 public record Timing(Duration tick, Duration heartbeat, Duration election, Duration callDeadline, Duration lease) {
 
     /**
-     * A difference between clock rates (1%) that is harmless to leases. This value is not the limit: leases tolerate
+     * A difference of 1% between clock rates, which is harmless to leases. This value is not the limit: leases tolerate
      * differences up to {@link #LEASE_MARGIN}.
      */
     public static final double LEASE_DRIFT = 0.01;

@@ -97,7 +97,7 @@ class SettingsTest {
     }
 
     @Test
-    void a_leader_stops_using_its_lease_before_it_expires_despite_maximum_clock_slew() {
+    void even_with_maximum_clock_slew_a_leader_stops_using_its_lease_before_the_lease_expires() {
         Timing timing = Timing.defaults().withLease(Duration.ofMillis(200));
         assertThat(timing.leaseUse()).isEqualTo(Duration.ofMillis(160));
         double slowest = 0.9; // Linux slews a clock by at most 10%.

@@ -100,7 +100,7 @@ class StopSafetyTest {
     }
 
     @Test
-    void a_member_that_lags_rebuilds_or_has_a_full_disk_does_not_count() {
+    void a_member_is_unavailable_if_it_is_lagging_is_rebuilding_or_has_a_full_disk() {
         List<Consumer<NodeStatusBuilder>> faults = List.of(
                 status -> status.executedSlot(5),
                 status -> status.rebuilding(true),
@@ -115,21 +115,21 @@ class StopSafetyTest {
     }
 
     @Test
-    void the_only_link_between_two_members_must_not_be_stopped() {
+    void a_member_must_not_be_stopped_if_the_other_two_members_are_connected_only_to_it() {
         cluster(3);
         member(3).connected(List.of(1));
         assertThat(safety().unsafe()).containsOnlyKeys(1);
     }
 
     @Test
-    void no_member_may_be_stopped_during_a_membership_change_that_only_one_member_has_applied() {
+    void stopping_any_member_is_unsafe_while_only_one_member_has_applied_a_membership_change() {
         cluster(5);
         member(2).executedSlot(20_001).members(List.of(1, 2, 3, 4), false).quorums(3, 3);
         assertThat(safety().unsafe()).containsOnlyKeys(1, 2, 3, 4).containsValue("a membership change is in progress");
     }
 
     @Test
-    void members_of_an_earlier_version_count_if_one_member_reports_the_quorums() {
+    void members_of_an_earlier_version_count_as_available_if_one_member_reports_the_quorum_sizes() {
         cluster(3);
         all(status -> status.quorums(0, 0));
         assertThat(safety().toString()).contains("quorum system is unknown");

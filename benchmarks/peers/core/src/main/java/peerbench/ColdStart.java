@@ -45,8 +45,8 @@ final class ColdStart extends Measurement {
     }
 
     /**
-     * Waits until {@code seconds} after {@code since}. Returns the number of responses since the previous call if
-     * {@code key} is {@code n}, or their rate if {@code key} is {@code ops}.
+     * Waits until {@code seconds} after {@code since}. If {@code key} is {@code n}, returns the number of responses
+     * since the previous call. If {@code key} is {@code ops}, returns the rate of those responses.
      */
     private static double answered(Cluster cluster, long since, double seconds, String key) throws Exception {
         long left = since + (long) (seconds * 1e9) - System.nanoTime();
@@ -78,7 +78,7 @@ final class ColdStart extends Measurement {
                 answered(cluster, now, 2, "n");
                 return answered(cluster, now, 5, "ops");
             }
-            silent |= !answers; // Until the responses first pause, they still come from the old leader.
+            silent |= !answers; // Responses that arrive before the first pause are still from the old leader.
         }
         return Double.NaN;
     }

@@ -58,8 +58,8 @@ final class Acceptor {
         UnknownSlots unknown = log.unknown().within(Math.max(covered, learner.chosenUpTo() + 1), Long.MAX_VALUE);
         Answer answer = new Answer(from, message, effects);
         List<Unknown> before =
-                // These ranges follow the last chunk sent, and the disk has lost their contents. No chunk of the
-                // response covers them; the next chunk reports them as unknown.
+                // This list collects the ranges of lost slots that follow the last chunk sent. They lie outside the
+                // slot range of every chunk, and the next chunk lists them separately as unknown.
                 new ArrayList<>();
         for (Unknown lost : unknown.ranges()) {
             if (covered < lost.first()) {
@@ -166,8 +166,8 @@ final class Acceptor {
             return;
         }
         if (slot > log.end()) {
-            // A slot number from the network must never enlarge the log. This node catches up once it sees the leader's
-            // commit index.
+            // A slot number received from the network must never make the in-memory log grow beyond its capacity. This
+            // node catches up once it sees the leader's commit index.
             return;
         }
         if (log.isVotedAt(slot, ballot)) {

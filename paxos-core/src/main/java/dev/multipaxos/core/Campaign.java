@@ -64,8 +64,8 @@ final class Campaign {
                 }
             }
             case PRE_VOTING -> {
-                // Try to start phase 1 before checking the timer, because a new pre-vote would restart the time that
-                // the candidate waits for missing slots.
+                // Try to start phase 1 before checking the timer, because a new pre-vote would restart the candidate's
+                // wait for missing slots.
                 prepareIfPreVoted(effects);
                 if (election.phase() == Election.Phase.PRE_VOTING) {
                     if (election.isDue()) {
@@ -139,9 +139,9 @@ final class Campaign {
      * it lacks, since it would have to fetch them as leader anyway.
      *
      * <p>A node never leads while it is rebuilding its state machine, that is, fetching chosen values that its disk has
-     * lost. Such a node may be the only one that knows that a slot is chosen, and yet lack the slot's value. As leader,
-     * it would skip that slot in phase 1, whereas any other leader would query the slot and recover the value. A
-     * non-member never leads either. It still requests pre-votes, because the responses show which slots it has to
+     * lost. Such a node may lack a slot's value even though it is the only node that knows that the slot is chosen. As
+     * leader, it would skip that slot in phase 1, whereas any other leader would query the slot and recover the value.
+     * A non-member never leads either. It still requests pre-votes, because the responses show which slots it has to
      * fetch.
      */
     void prepareIfPreVoted(Effects effects) {

@@ -10,7 +10,7 @@ import java.util.List;
  * requests from other nodes ({@code docs/internals/protocol.md} §6). Two ranges of slots may be missing, and they are
  * fetched independently. The first range follows the chosen prefix, which is the gapless run of slots that this node
  * knows to be chosen. The second range exists only while the state machine is being rebuilt. It consists of slots that
- * the disk has lost and that are no longer in memory, because they are at or below the log's base.
+ * the disk has lost. These slots are at or below the log's base, so they are no longer in memory either.
  */
 final class CatchUp {
 
@@ -162,7 +162,7 @@ final class CatchUp {
     /**
      * Immediately sends the requested slots that are in memory, and reads the other requested slots from the journal.
      * One request must be served from both sources. Under load, more slots are evicted from memory while the journal is
-     * being read, so a requester that was served from only one source would never catch up.
+     * being read. If each request were served from only one source, the requester would never catch up.
      */
     void onRequest(int from, CatchUpRequest message, Effects effects) {
         long first = message.fromSlot();

@@ -30,7 +30,7 @@ final class Compaction {
     private final ReplicatedLog log;
     private final Learner learner;
     private final PerMember holds; // This node's own entry is only updated once the prefix is durable.
-    private long clearedUpTo; // This is at most the last applied slot, and never decreases between restarts.
+    private long clearedUpTo; // This is at most the last applied slot, and never decreases while the node is running.
     private int countdown;
     private long owedFrom; // The disk has lost the slots in (owedFrom, owedUpTo]. They are fetched from other members.
     private long owedUpTo;
@@ -79,7 +79,7 @@ final class Compaction {
     /**
      * Sends additional reports of the applied prefix to this node itself, so that slots can be evicted sooner. With
      * only one report per heartbeat, memory would fill up under load. If the ring buffer of slots is more than half
-     * full, the node reports each time it has applied as many slots as fill an eighth of the buffer. If the node is
+     * full, the node reports after every n applied slots, where n is an eighth of the buffer's capacity. If the node is
      * over its memory limit, it reports after every applied slot.
      *
      * @param before the last applied slot before this call
@@ -124,7 +124,10 @@ final class Compaction {
         holds.forget(seat);
     }
 
-    /** Given a prefix that this node has applied, returns the end of the part that is also on this node's disk. */
+    /**
+     * Takes a prefix that this node has applied, and returns the slot up to which that prefix is also on this node's
+     * disk.
+     */
     private long durable(long prefix) {
         return owedUpTo == 0 ? prefix : Math.min(prefix, owedFrom);
     }
@@ -180,8 +183,8 @@ final class Compaction {
 
     /**
      * Returns whether this node must wait for free memory before it votes for another slot. The node waits if it is
-     * over its memory limit. A lower limit applies while the node still has to fetch slots that the sender knows to be
-     * chosen, because no later slot can be evicted until the missing slots arrive.
+     * over its memory limit. A lower limit applies while the node still lacks slots that the sender of the {@code
+     * Accept} knows to be chosen. The reason is that no later slot can be evicted until the missing slots arrive.
      */
     boolean isTooFullFor(Message.Accept accept) {
         long next = learner.chosenUpTo() + 1;

@@ -143,7 +143,7 @@ public final class Configuration {
     }
 
     /**
-     * Returns one bit set per zone, which contains the zone's members. The given function maps a member's node id to
+     * Returns the members of each zone as a bit mask. The given function maps a member's node id to
      * its bit. The list is empty if there are no zones.
      */
     List<Long> zones(IntToLongFunction bit) {

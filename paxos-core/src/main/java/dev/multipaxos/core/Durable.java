@@ -102,7 +102,7 @@ public record Durable(
         return executed < base;
     }
 
-    /** Returns the number of slots that a log needs to hold all entries. */
+    /** Returns the capacity, in slots, that a log needs in order to hold all entries. */
     long span() {
         return entries.isEmpty() ? 0 : entries.get(entries.size() - 1).slot() - base;
     }

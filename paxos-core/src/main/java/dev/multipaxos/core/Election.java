@@ -28,14 +28,14 @@ final class Election {
      * @param granted the set of nodes that granted the pre-vote, with one bit per seat (a node's local index, see
      *     {@link Members})
      * @param heard the seats that the leader has heard from since its last heartbeat
-     * @param leaderTimeoutTicks the ticks until this node considers the leader silent; until then, this node refuses
-     *     pre-votes
+     * @param leaderTimeoutTicks the ticks until this node assumes that the leader has stopped sending; until then, this
+     *     node refuses pre-votes
      * @param countdown on a follower or candidate, the ticks until the next campaign; on a leader, the ticks until it
      *     steps down unless a quorum responds
      * @param fetching the ticks until a candidate or leader stops waiting for missing chosen values
      * @param heartbeat the ticks until a leader's next heartbeat or a candidate's next retransmission
-     * @param checkedAt the end of the leader's chosen prefix at the last check that found either that the prefix had
-     *     grown or that no value was missing
+     * @param checkedAt the end of the leader's chosen prefix at the last successful progress check. A check succeeds if
+     *     the prefix has grown or no value is missing
      * @param mayLead whether this node may campaign
      * @param recentElectionTicks the ticks until recent elections are forgotten; T grows when there are many recent
      *     elections
@@ -63,8 +63,8 @@ final class Election {
             implements ReplicaState.Part {}
 
     /**
-     * How long an election counts as recent, in multiples of T. If an overloaded machine keeps causing elections, the
-     * next election falls within this period.
+     * How long an election counts as recent, in multiples of T. The period is long enough that, if an overloaded
+     * machine keeps causing elections, one election is still recent when the next one starts.
      */
     private static final int REMEMBERED = 32;
     /**
@@ -148,7 +148,8 @@ final class Election {
             return ticks;
         }
         long mixed = parameters.jitterSeed() + 0x9E3779B97F4A7C15L * self + 0xC2B2AE3D27D4EB4FL * (seenRound + attempt);
-        mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L; // This is the finalizer of Steele and Vigna's mixers.
+        // This is the final step of Steele and Vigna's bit-mixing functions.
+        mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L;
         mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L;
         return ticks + (int) Long.remainderUnsigned(mixed ^ (mixed >>> 32), ticks);
     }
@@ -192,7 +193,7 @@ final class Election {
         follow();
     }
 
-    /** Treats the leader as silent, however recent its last message was. */
+    /** Treats the leader as having stopped sending, even if its last message was recent. */
     void onLeaderLost() {
         leaderTimeoutTicks = 0;
     }
@@ -276,8 +277,8 @@ final class Election {
     }
 
     /**
-     * Grants the pre-vote if this node hears from no leader, would promise the ballot, and has not granted a lease that
-     * forbids supporting the candidate.
+     * Grants the pre-vote if three conditions hold: this node has not heard from a leader recently, it would promise
+     * the ballot, and it has not granted a lease that forbids supporting the candidate.
      */
     PreVoteReply answer(PreVote message, Ballot promised, long chosenUpTo, boolean barred) {
         boolean grants =

@@ -136,9 +136,9 @@ public sealed interface Input {
     record MayLead(boolean may) implements Input {}
 
     /**
-     * Asks the leader to transfer leadership directly, so that the group does not have to wait for an election timeout
-     * without a leader. The leader accepts no new values until the transfer completes or one election timeout has
-     * passed ({@link Replica#isHandingOver}). Other nodes ignore this input.
+     * Asks the leader to transfer leadership directly, so that the group is not left without a leader for an election
+     * timeout. The leader accepts no new values until the transfer completes or one election timeout has passed ({@link
+     * Replica#isHandingOver}). Other nodes ignore this input.
      *
      * @param to the target, or 0 for the most up-to-date member
      * @param except the members that the caller excludes as successors, for reasons that the replica cannot detect
@@ -186,7 +186,8 @@ public sealed interface Input {
 
     /**
      * The driver (the code that runs the replica) has detected that the leader is gone, without waiting for the
-     * election timeout. The replica grants pre-votes from now on. A node that is not a follower ignores this input.
+     * election timeout. From now on, the replica no longer refuses pre-votes on account of that leader. A node that is
+     * not a follower ignores this input.
      *
      * @param campaigns whether the replica requests pre-votes immediately, instead of letting other members campaign
      *     first

@@ -26,8 +26,8 @@ final class Lease {
      *     there is none
      * @param grantedUntil the end of that lease
      * @param awaitedUntil the end of any leases that this node may have granted before it restarted
-     * @param askedAt for each seat (a member's local index, see {@link Members}), the time at which this leader sent
-     *     the last lease request that the member granted
+     * @param askedAt for each seat (a member's local index, see {@link Members}), the send time of the last lease
+     *     request that the member granted to this leader
      */
     record State(long now, long grantMax, Ballot grantedTo, long grantedUntil, long awaitedUntil, List<Long> askedAt)
             implements ReplicaState.Part {}
@@ -55,8 +55,8 @@ final class Lease {
     }
 
     /**
-     * Sets the time of the current turn (one iteration of the event loop). All inputs of the turn had arrived by that
-     * time, and no response to them is sent before that time.
+     * Sets the time of the current turn (one iteration of the event loop). That time is no earlier than the arrival of
+     * any input of the turn, and no later than the sending of any response to those inputs.
      */
     void onNow(long nanos) {
         now = Math.max(now, nanos);

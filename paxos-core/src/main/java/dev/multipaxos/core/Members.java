@@ -88,7 +88,8 @@ final class Members {
         for (int seat = 0; seat < nodes.length; seat++) {
             long named = newRegister.storage(nodes[seat]);
             if (named != 0 && storages[seat] != 0 && storages[seat] != named) {
-                // The node's earlier messages came from a different data directory than the log records.
+                // The node's earlier messages came from a data directory other than the one that is recorded in the
+                // log.
                 resetSeat(seat);
             }
         }
@@ -169,9 +170,9 @@ final class Members {
     }
 
     /**
-     * Returns whether to process a node's message. The message is rejected if the log records a different storage id
-     * for the node. If the log records no storage id, the message is accepted. If the node's storage id has changed in
-     * that case, the reports that it sent with the previous id are discarded.
+     * Returns whether to process a node's message. The message is rejected if its storage id differs from the id that
+     * the log records for the node. If the log records no storage id, the message is accepted. If such a message
+     * carries a new storage id, the reports that the node sent with its previous id are discarded.
      */
     boolean admits(int node, long storage) {
         int seat = seat(node, 0);
@@ -224,7 +225,7 @@ final class Members {
     }
 
     /**
-     * Returns the seats of the nodes that a leader informs of the log's progress. From these reports, the nodes know
+     * Returns the seats of the nodes to which a leader reports the log's progress. From these reports, the nodes know
      * which slots to fetch.
      */
     long audience() {

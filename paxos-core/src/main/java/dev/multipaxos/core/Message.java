@@ -19,9 +19,9 @@ public sealed interface Message {
     void deliverTo(Handler handler, int from, Effects effects);
 
     /**
-     * A message that the sender must still remember after a crash. The driver (the code that runs the replica) delays
-     * the message until all previously appended journal records are durable. The content of the message is fixed at
-     * creation, and does not change during that delay.
+     * A message whose content the sender must still honor after a crash. The driver (the code that runs the replica)
+     * delays the message until all previously appended journal records are durable. The content of the message is fixed
+     * at creation, and does not change during that delay.
      */
     sealed interface Binding extends Message permits Prepare, Promise, Accepted, Holds {}
 
@@ -297,8 +297,8 @@ public sealed interface Message {
      * @param ballot the leader's ballot
      * @param chosenUpTo the leader's chosen prefix
      * @param clearedUpTo the prefix that every member holds and has applied
-     * @param readRound the number of the round of linearizable reads that is waiting for responses to this heartbeat,
-     *     or 0 if no reads are waiting
+     * @param readRound identifies the group of linearizable reads that is waiting for responses to this heartbeat; 0 if
+     *     no reads are waiting
      * @param leaseNanos the duration of the requested lease, or 0 if none is requested
      * @param leaseAskedNanos the time on the leader's clock at which the lease was requested, which is never negative;
      *     0 if no lease is requested

@@ -43,8 +43,8 @@ final class Proposer {
 
     /**
      * Data in flight occupies the queues of sockets, receivers and disks. A few megabytes are enough to keep all of
-     * them busy. More data only lengthens the queues until they overflow. Once this amount is in flight, further
-     * proposals therefore wait, even if the memory limit would allow them.
+     * them busy. More data only lengthens the queues until they overflow. Further proposals therefore wait while this
+     * number of bytes is in flight, even if the memory limit would allow them.
      */
     private static final long IN_FLIGHT_BYTES_MAX = 8 << 20;
 
@@ -235,8 +235,8 @@ final class Proposer {
     }
 
     /**
-     * Returns whether this node, at its current ballot, proposed a value for the slot that differs from the chosen
-     * value. If so, the node must send no further messages at that ballot.
+     * Returns whether the slot's chosen value differs from a value that this node proposed in the slot at its current
+     * ballot. If so, the node must send no further messages at that ballot.
      */
     boolean contradicts(long slot, Value chosen) {
         return !isIdle() && log.isVotedAt(slot, ballot) && !log.value(slot).equals(chosen);
@@ -296,7 +296,7 @@ final class Proposer {
     }
 
     /**
-     * Proposes the values that were found in phase 1 again, and fills the gaps between them with no-ops. Only slots
+     * Re-proposes the values that were found in phase 1, and fills the gaps between them with no-ops. Only slots
      * within the window of {@link Parameters#alpha} slots are proposed.
      */
     void proposeRecovered(Effects effects) {
@@ -396,8 +396,8 @@ final class Proposer {
     }
 
     /**
-     * Recomputes the number of bytes in flight. This is needed when this node has learned that slots are chosen by some
-     * means other than counting votes.
+     * Recomputes the number of bytes in flight. This is needed when this node has learned, without counting the votes
+     * itself, that slots are chosen.
      */
     void recountBytesInFlight() {
         bytesInFlight = 0;

@@ -30,7 +30,8 @@ final class QuorumReads {
      *
      * @param number unique across all rounds and restarts of the node, so that late responses are ignored
      * @param reads the tokens of the reads that the round serves
-     * @param asked the voters that were queried, which are the voters of this node's next slot when the round began
+     * @param asked the voters that were queried. They are the voters of the slot that was next on this node when the
+     *     round began
      * @param answered the members that have responded, with one bit per seat (a node's index in {@link Members})
      * @param upTo the highest slot that any responding member has seen; the reads run after this slot
      * @param ticks the ticks left until the round times out

@@ -106,7 +106,9 @@ final class Reconfiguration {
         return members.register().isSettled() && !members.register().isMember(self);
     }
 
-    /** Returns whether this leader needs further responses to its ballot before it can propose in future slots. */
+    /**
+     * Returns whether this leader needs responses from more nodes at its ballot before it can propose in future slots.
+     */
     boolean lacksAnswers() {
         long answered = proposer.answered();
         return !members.latest().isPhase1Quorum(answered) || (wanted != null && awaited(wanted) != null);

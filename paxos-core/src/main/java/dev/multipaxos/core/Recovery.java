@@ -136,7 +136,7 @@ final class Recovery {
         return !reportedSlots[seat].equals(before);
     }
 
-    /** Records that another message has reported this slot as chosen. */
+    /** Records that a source other than a promise has reported this slot as chosen. */
     void raiseTop(long slot) {
         top = Math.max(top, slot);
     }
@@ -179,7 +179,10 @@ final class Recovery {
         }
     }
 
-    /** Returns the seats that responded without a gap. {@link #decides} determines which of them count in a slot. */
+    /**
+     * Returns the seats whose response has no gap. {@link #decides} determines which of these seats count toward the
+     * quorum for a given slot.
+     */
     long complete() {
         return complete;
     }
@@ -199,10 +202,10 @@ final class Recovery {
      * Returns whether the merged promises determine which value may be proposed in a slot.
      *
      * <p>If a member reports a chosen prefix, every slot in that prefix is chosen, but the report does not carry the
-     * values. The value of such a slot must normally be fetched. However, if the responding members that do not know
-     * that the slot is chosen form a phase-1 quorum, their votes determine the value. A member may have lost its
-     * records of a slot. Such a member counts toward the quorum for that slot only if another member reported an entry
-     * that none of the lost votes could supersede.
+     * values. The value of such a slot must normally be fetched. However, some responding members may not know that the
+     * slot is chosen. If those members form a phase-1 quorum, their votes determine the value. A member may have lost
+     * its records of a slot. Such a member counts toward the quorum for that slot only if another member reported an
+     * entry that none of the lost votes could supersede.
      */
     boolean decides(long slot, VoterSet voterSet) {
         long votes = 0;

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * function of that prefix, and so is the same on every node. Immutable.
  *
  * @param version the slot of the last change that took effect; 0 for the initial members
- * @param former the previous configuration, which votes on the slots below {@code version} + α (the pipeline window)
- *     and keeps the values of those slots; null once the new members hold those values, at which point the change is
+ * @param former the previous configuration. Its members vote on the slots below {@code version} + α (the pipeline
+ *     window) and keep the values of those slots. It is null once the new members hold those values; the change is then
  *     called settled
  * @param members the configuration that votes on all later slots
  * @param named the id of every node that has ever been a member
@@ -90,7 +90,7 @@ public record Register(
      * Checks whether a change may have dropped out of {@link #changes}.
      *
      * @param base the membership version that the change was based on
-     * @return whether the changes since that version are too many for all of them to be remembered
+     * @return whether there have been more changes since that version than can be remembered
      */
     public boolean mayHaveForgotten(long base) {
         return changes.size() == CHANGES_MAX && changes.get(1).slot() > base;
@@ -140,7 +140,8 @@ public record Register(
      * Checks whether a node is the only one that the cluster needs.
      *
      * @param node a node id
-     * @return whether it is the only member, and also the only former member if the last change is not yet settled
+     * @return whether the node is the only member. If the last change is not yet settled, the node must also have been
+     *     the only member before that change
      */
     public boolean isOnly(int node) {
         return isOnly(members, node) && (former == null || isOnly(former, node));

@@ -29,7 +29,8 @@ public final class Replay {
     private final TreeMap<Long, Entry> entries = new TreeMap<>(); // The entries above base.
     private Ballot promised = Ballot.ZERO;
     private long executed;
-    private long base; // The end of the chosen prefix. After a missing value, it is greater than the field "executed".
+    // The end of the chosen prefix. If a value is missing, this is greater than the field "executed".
+    private long base;
     private long snapshotCovered; // Values up to this slot may be missing, because a snapshot covered them.
     private SlotRanges lost = SlotRanges.EMPTY;
     private UnknownSlots unknown = UnknownSlots.NONE;
@@ -98,8 +99,8 @@ public final class Replay {
     /**
      * Reports that records were lost at this position in the journal. A lost record may have superseded an earlier vote
      * in the affected slots, so such votes count as lost too. Chosen values stay valid. No lost vote has a higher
-     * ballot than the promise that follows the lost records. Every start computes the same upper bound for the lost
-     * ballots, so the bound need not be written to the journal.
+     * ballot than the promise that follows the lost records. The node computes the same upper bound for the lost
+     * ballots each time it starts, so the bound need not be written to the journal.
      *
      * @param slotFrom the first slot that the lost records may have affected; 0 if they affected none
      * @param slotTo the last slot that they may have affected; 0 if they affected none

@@ -375,7 +375,8 @@ public final class Replica {
                 lease.release(message.releases());
                 election.seeTransferBallot(message.ballot());
             }
-            // A request with an outdated ballot gets a rejection, even while a lease is in force.
+            // While a lease is in force, other candidates get no response, but a request with an outdated ballot is
+            // still rejected.
             boolean late = message.ballot().isBelow(acceptor.promised());
             if (message.ballot().node() != from || (lease.bars(from) && !late)) {
                 return;
@@ -565,7 +566,7 @@ public final class Replica {
     }
 
     /**
-     * Returns the storage id that a node's messages must carry for this replica to accept them.
+     * Returns the storage id in the messages that this replica has accepted from a node.
      *
      * @param node a node id
      * @return the storage id; 0 if the node has not been heard from since this replica started
@@ -628,7 +629,8 @@ public final class Replica {
 
     /**
      * {@return whether the replica is quiescent} A replica is quiescent if no slot is in flight or missing and no
-     * operation is in progress. Ticks would then serve only to show that the leader is alive.
+     * operation is in progress. In that state, ticks are needed only for the heartbeats that show that the leader is
+     * alive.
      */
     public boolean isAtRest() {
         boolean isDone = isLeader()
@@ -719,8 +721,8 @@ public final class Replica {
     }
 
     /**
-     * Checks whether the in-memory log is too full to store the value in a message. A chosen value that this node lacks
-     * is never refused, because later slots cannot be evicted from memory until that value has arrived.
+     * Checks whether the in-memory log is too full to store the value that a message carries. A chosen value that this
+     * node lacks is never refused, because later slots cannot be evicted from memory until that value has arrived.
      *
      * @param message the incoming message
      * @return whether to drop the message; the sender retransmits a dropped message later

@@ -173,7 +173,7 @@ final class BackupInput implements Closeable {
         }
     }
 
-    /** Verifies all remaining parts and the end marker. */
+    /** Verifies all remaining parts and the marker at the end of the file. */
     void readToEnd() throws IOException {
         while (!isEnded) {
             next();

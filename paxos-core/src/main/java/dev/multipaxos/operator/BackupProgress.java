@@ -11,9 +11,9 @@ import java.nio.file.StandardCopyOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the last slot that a backup directory is known to contain. A log file has no end marker while it grows, so
- * only this record reveals that the last log file was truncated or deleted. The record is stored as a log file that has
- * a header but no content, so it is checksummed and authenticated like any log file.
+ * Records the last slot that a backup directory is known to contain. A log file has no end marker while it grows. If
+ * the last log file was truncated or deleted, only this record can reveal the loss. The record is stored as a log file
+ * that has a header but no content, so it is checksummed and authenticated like any log file.
  *
  * @param slot the last slot that was durably stored in the directory
  * @param completeMillis the time up to which the directory is complete: the slots up to {@code slot} contain every

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Takes the backups for a directory that {@link LogCopy} maintains. Periodic backups run on a separate thread, so that
- * the log is still copied during a backup. Otherwise the members could trim slots that have not been copied yet,
- * because a backup can take a long time. An instance is owned by the thread of the {@code LogCopy}.
+ * the log is still copied during a backup. A backup can take a long time. If copying paused meanwhile, the members
+ * could trim slots that have not been copied yet. An instance is owned by the thread of the {@code LogCopy}.
  */
 final class BackupScheduler implements AutoCloseable {
     private static final long RETRY_NANOS = 60_000_000_000L;

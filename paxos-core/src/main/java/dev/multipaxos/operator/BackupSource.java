@@ -247,7 +247,7 @@ final class BackupSource implements RestoreSource {
         private final Visitor visitor;
         private final List<String> problems = new ArrayList<>();
         private long next = header.slot() + 1;
-        private long damagedFrom; // The highest slot at which a corrupt range begins.
+        private long damagedFrom; // The first slot of the last corrupt range.
         private boolean isLastDamaged;
 
         LogScan(Visitor visitor) {
@@ -255,8 +255,8 @@ final class BackupSource implements RestoreSource {
         }
 
         /**
-         * Reads one file, and gives the visitor each slot that directly follows the slots visited so far. {@return
-         * whether the visitor wants more slots}
+         * Reads one file, and passes its slots to the visitor if they continue the slots visited so far without a gap.
+         * {@return whether the visitor wants more slots}
          */
         boolean read(Path file) throws IOException {
             isLastDamaged = false;

@@ -134,8 +134,8 @@ final class BackupTask {
     private List<Entry> candidates() throws IOException {
         List<Entry> sources;
         try {
-            // After a failed copy, wait up to the full timeout for the other members, because the failed member may be
-            // the first to respond.
+            // After a failed copy, wait up to the full timeout for the other members. Otherwise a quick response from
+            // the failed member could end the survey before they respond.
             sources = probe.sources(id -> !failed.isEmpty() && !failed.containsKey(id));
         } catch (PaxosException.Unavailable e) {
             throw failed.isEmpty() ? e : new PaxosException.Unavailable(e.getMessage() + failedCopies());

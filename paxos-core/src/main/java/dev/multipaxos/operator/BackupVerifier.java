@@ -118,8 +118,9 @@ final class BackupVerifier {
         }
         List<Slots> ranges = restorable();
         for (int i = 0; i < ranges.size(); i++) {
-            // The log only has to reach the slot before the next range, because a backup covers that range's first
-            // slot. If the log has not been copied that far yet, it only has to reach the expected slot.
+            // A backup covers the first slot of the next restorable range, so the log only has to reach the slot before
+            // that range. If the log has not been copied that far yet, it only has to reach the slot in the variable
+            // "expected".
             long end =
                     i + 1 < ranges.size() ? Math.min(expected, ranges.get(i + 1).first() - 1) : expected;
             if (ranges.get(i).last() < end) {

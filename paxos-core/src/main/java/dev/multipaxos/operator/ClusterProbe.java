@@ -27,10 +27,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Discovers the members of one cluster. Each search is called a survey. A survey contacts all known addresses in
- * parallel, and then contacts the addresses listed in the responses. The probe remembers the members between surveys,
- * so it still finds the cluster even if all members at the seed addresses (the addresses given initially) have been
- * replaced. The probe stays bound to the cluster that responded first. Any thread may call its methods.
+ * Discovers the members of one cluster. Each search for the members is called a survey. A survey contacts all known
+ * addresses in parallel, and then contacts the addresses listed in the responses. The probe remembers the members
+ * between surveys, so it still finds the cluster even if all members at the seed addresses (the addresses given
+ * initially) have been replaced. The probe stays bound to the cluster that responded first. Any thread may call its
+ * methods.
  */
 final class ClusterProbe {
     /** The maximum extra time that slower members get after the first healthy member has responded. */
@@ -129,7 +130,7 @@ final class ClusterProbe {
     /**
      * Contacts every address once. Returns when all requests have completed or failed, or after the timeout.
      *
-     * @param awaited selects the members that the survey waits for until the timeout, even after a healthy member has
+     * @param awaited selects the members that get the full timeout to respond, even if a healthy member has already
      *     responded
      * @param withStatus whether to request each node's status; such a request requires operator permission
      * @throws PaxosException.Unavailable if no node responds

@@ -257,7 +257,8 @@ final class LogCopy {
             return;
         }
         long last = directory.lastSlot();
-        // The directory already has this slot. The copy had only gone back to it to start a new file after a backup.
+        // The directory already has the trimmed slot. The copy was reading it again only to start a new file after a
+        // backup.
         if (last >= next) {
             continueAt(last + 1);
             return;

@@ -104,7 +104,8 @@ final class LogSource {
             barrier = null;
             try {
                 long slot = Waits.await(pending);
-                // If a cluster has no instance id, only this check can reveal that it is the wrong cluster.
+                // If a cluster has no instance id, only this check can reveal that the member belongs to the wrong
+                // cluster.
                 if (slot < copiedAtBarrier) {
                     throw new IOException(
                             from + " belongs to another cluster: a quorum confirms that its log ends at slot " + slot

@@ -119,8 +119,8 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
         Operate request = new Operate(1, Task.ROTATE_KEYS, 0, token, snapshotTimeout.toMillis(), 0, 0, 0);
         return status(member)
                 .thenCompose(status -> {
-                    // A member that reports no quorum sizes is too old for key rotation, because one version added both
-                    // features.
+                    // Key rotation and the reporting of quorum sizes were added in the same library version. A member
+                    // that reports no quorum sizes therefore does not support key rotation.
                     if (status.membership().phase1() == 0) {
                         throw new PaxosException.Unavailable(
                                 member + ": its library version cannot finish a key rotation. Upgrade it first");

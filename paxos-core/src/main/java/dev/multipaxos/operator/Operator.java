@@ -25,8 +25,8 @@ import java.util.function.IntPredicate;
 /**
  * An admin client for a running cluster. It reads the status of members, transfers leadership, and takes snapshots and
  * backups. If a member has an {@link dev.multipaxos.spi.Authorizer}, this client needs the permission {@link
- * dev.multipaxos.spi.Authorizer.Action#OPERATE}. A member rejects the requests if its library version is older than
- * this class.
+ * dev.multipaxos.spi.Authorizer.Action#OPERATE}. A member rejects the requests if it runs a library version that
+ * predates this class.
  *
  * <p>A method that takes one address uses only that member. A method that takes a list of addresses uses those
  * addresses to discover all members. It then selects a healthy member, and fails over to another member if necessary.

@@ -376,8 +376,8 @@ public final class Restoration implements AutoCloseable {
             records.append(new Record.ChosenUpTo(end), Ballot.ZERO);
         }
         storage.sync();
-        // Mark the journal as trimmed so that the snapshot is used. A state machine with its own database looks for a
-        // snapshot only if the log does not reach back far enough.
+        // A state machine with its own database looks for a snapshot only if the log does not reach back far enough.
+        // Mark the journal as trimmed so that such a state machine uses the snapshot too.
         storage.trim(record.group(), restoreSource.snapshotSlot(), 0, Long.MAX_VALUE);
     }
 

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A restore source that reads the data directory of the member that was selected as the best survivor. The values that
- * the member voted for count as chosen, up to the first slot without a vote. The reason is that a majority may have
- * voted for the same values, in which case a client may already have received an acknowledgment.
+ * the member voted for are treated as chosen, up to the first slot without a vote. The reason is that a majority may
+ * have voted for the same values, in which case a client may already have received an acknowledgment.
  */
 final class SurvivorSource implements RestoreSource {
     /** The amount of log that is read in one call. */

@@ -88,7 +88,7 @@ public final class PendingChangeLeaders {
     }
 
     /**
-     * Builds the message for a change that may take effect although the caller no longer waits for it.
+     * Builds the message for the case in which the caller has stopped waiting, but the change may still take effect.
      *
      * @param why the reason why the caller stopped waiting
      * @return the reason, followed by the leaders that may propose the change and by advice for the caller

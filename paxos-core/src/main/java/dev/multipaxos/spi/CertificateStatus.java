@@ -8,9 +8,9 @@ import java.util.Objects;
  *
  * @param certificates the transport's own certificate, its intermediate certificates, and the trusted authority that
  *     issued them
- * @param problem the reason why the certificate files currently cannot be loaded, including the file name; empty if the
- *     files can be loaded. While there is a problem, the transport keeps using the certificates that it loaded earlier,
- *     but a restart would fail
+ * @param problem a message that gives the file name and explains why the certificate files currently cannot be loaded;
+ *     empty if the files can be loaded. While there is a problem, the transport keeps using the certificates that it
+ *     loaded earlier, but a restart would fail
  */
 public record CertificateStatus(List<Certificate> certificates, String problem) {
 

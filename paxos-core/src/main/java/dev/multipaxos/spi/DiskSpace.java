@@ -6,7 +6,7 @@ package dev.multipaxos.spi;
  * @param level how the free space affects the node
  * @param usableBytes how many bytes this process can still write; {@link Long#MAX_VALUE} if unlimited or unknown
  * @param reason a human-readable explanation of why the level is not {@link Level#PLENTY}, including the numbers that
- *     determined the level and the setting that they come from; empty if there is no explanation
+ *     determined the level, as well as the setting that those numbers come from; empty if there is no explanation
  */
 public record DiskSpace(Level level, long usableBytes, String reason) {
 

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * or host share. It also holds the snapshots of those groups.
  *
  * <p>Writing has two steps, like sending in {@link Transport}: {@link #append} adds records, and {@link #sync} makes
- * them durable. The node acknowledges a record only when it has appended the record, has then called {@code sync}, and
- * that call has returned.
+ * them durable. The node acknowledges a record only after it has appended the record and a subsequent call of {@code
+ * sync} has returned.
  *
  * <p><b>Threads.</b> One thread first calls {@link #foundingRecord}, {@link #open}, {@link #replay} and possibly {@link
  * #foundAnew}, once each and in this order. After that, calls of {@link #append}, {@link #sync}, {@link #idle} and
@@ -229,9 +229,10 @@ public interface DurableStorage extends AutoCloseable {
 
     /**
      * Performs maintenance while no records are being appended. The first call comes about 50 ms after the last write,
-     * so that the storage can write a marker after the last batch of records. The marker later distinguishes corruption
-     * of that batch from a write that a crash interrupted. Further calls come about once a second, so that the storage
-     * can check for free space. The method must be cheap when there is no work.
+     * so that the storage can write a marker after the last batch of records. The marker later lets the storage
+     * determine whether that batch was corrupted, or was only partly written because of a crash. Further calls come
+     * about once a second, so that the storage can check for free space. The method must be cheap when there is no
+     * work.
      *
      * @throws StorageException if that failed; the storage has then failed permanently
      */
@@ -269,8 +270,8 @@ public interface DurableStorage extends AutoCloseable {
      * @param group the group
      * @param upTo the last slot that a durable snapshot, or the state machine's own store, covers. If the value is
      *     lower than in an earlier call, the earlier value applies
-     * @param restatedFrom a durable journal position. New copies of all the group's records that touch no slot lie
-     *     after this position
+     * @param restatedFrom a durable journal position. After this position, the journal has a new copy of each of the
+     *     group's records that touch no slot
      * @param keepBytes the minimum size of the journal that is kept for lagging members. With several groups, the
      *     storage remembers the latest value that each group has passed since {@link #open}, and the largest of these
      *     values applies
@@ -286,9 +287,9 @@ public interface DurableStorage extends AutoCloseable {
      * @param group the group, positive
      * @param upTo as in {@link DurableStorage#trim}; {@link #GONE} if the group has left permanently
      * @param restatedFrom as in {@link DurableStorage#trim}
-     * @param copiedFrom a durable journal position; 0 if there is none. New copies of all records that the group needs,
-     *     including the records of its slots, lie after this position. The storage need not remember the position
-     *     across a restart
+     * @param copiedFrom a durable journal position; 0 if there is none. After this position, the journal has new copies
+     *     of all records that the group needs, including the records of its slots. The storage need not remember the
+     *     position across a restart
      */
     record GroupTrim(int group, long upTo, long restatedFrom, long copiedFrom) {
 
@@ -305,7 +306,8 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Trims many groups like {@link #trim}, but costs only as much as one call of that method.
+     * Has the effect of calling {@link #trim} for each of many groups, but costs only as much as one call of that
+     * method.
      *
      * @param trims the obsolete records of each group
      * @param keepBytes the minimum size of the journal that is kept; it replaces the earlier values of all groups
@@ -344,8 +346,8 @@ public interface DurableStorage extends AutoCloseable {
 
     /**
      * {@return whether {@link #replay} read the end of the journal with direct I/O, bypassing the page cache} Without
-     * direct I/O, replay may read data from the page cache that a failed write did not persist. The node therefore
-     * shows this value in its status. This method is cheap, and any thread may call it after {@link #replay}.
+     * direct I/O, replay may read data that is only in the page cache, because the write to the disk failed. The node
+     * therefore shows this value in its status. This method is cheap, and any thread may call it after {@link #replay}.
      */
     default boolean readsPastCache() {
         return true;

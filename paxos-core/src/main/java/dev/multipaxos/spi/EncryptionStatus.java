@@ -10,8 +10,8 @@ import java.util.Objects;
  * @param unencryptedFiles the number of files that hold data in clear text although there is a current key
  * @param oldKeyFiles the number of files that need a key other than the current key
  * @param neededKeys the ids of the keys that the existing files need, in ascending order
- * @param problem the reason why a required key would be unavailable after a restart, including the key's id or the name
- *     of the key file; empty if all keys are available
+ * @param problem a message that explains why a required key would be unavailable after a restart, and gives the key's
+ *     id or the name of the key file; empty if all keys are available
  */
 public record EncryptionStatus(
         String currentKey, int unencryptedFiles, int oldKeyFiles, List<String> neededKeys, String problem) {

@@ -44,9 +44,9 @@ public interface SnapshotStore {
         long position();
 
         /**
-         * Makes the snapshot durable: first the file, then its name. Afterwards {@link SnapshotStore#latest} returns
-         * this snapshot unless a later snapshot exists. Older snapshots of the group are deleted as soon as they have
-         * no readers.
+         * Makes the snapshot durable: first the file's contents, then the file's name. Afterwards {@link
+         * SnapshotStore#latest} returns this snapshot unless a later snapshot exists. Older snapshots of the group are
+         * deleted as soon as they have no readers.
          *
          * @return the id of the snapshot
          * @throws StorageException if the commit failed, in which case the snapshot does not exist
@@ -176,8 +176,8 @@ public interface SnapshotStore {
     Id latest(int group) throws StorageException;
 
     /**
-     * Retries the snapshots that {@link #latest} skips only because a read failed. A failed read does not imply that
-     * the data on disk is corrupt. May block on disk I/O.
+     * Tries again to read each snapshot that {@link #latest} skips for the sole reason that an earlier read failed. A
+     * failed read does not imply that the data on disk is corrupt. May block on disk I/O.
      *
      * @param group the group
      * @return the newest of these snapshots that can now be read; null if there is none to retry

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Receiver} creates and validates. The transport enforces the handshake timeout, and delivers no other frame until both
  * sides are admitted.
  *
- * <p>Large frames that can wait, such as parts of snapshots, are sent as <i>bulk</i>. Bulk frames have their own queue
- * and must not delay other frames to the same node. A transport can achieve this with a separate connection, for
- * example. Bulk frames keep their order among themselves.
+ * <p>Large frames that are not urgent, such as parts of snapshots, are sent as <i>bulk</i> frames. Bulk frames have
+ * their own queue and must not delay other frames to the same node. A transport can achieve this with a separate
+ * connection, for example. Bulk frames keep their order among themselves.
  *
  * <p><b>Threads.</b> One thread calls {@link #send}, {@link #sendToClient} and {@link #flush}, and one thread calls
  * {@link #sendBulk}. These may be different threads. None of these methods blocks. If the queue for a node is full, the
@@ -37,7 +37,7 @@ public interface Transport extends AutoCloseable {
         Bytes hello(int node);
 
         /**
-         * Validates the first frame of the other side.
+         * Validates the first frame that arrives from the other side of a connection.
          *
          * @param dialled the peer of an outbound connection, or 0 for an inbound connection
          * @param remote the remote address, for use in log and error messages
@@ -72,9 +72,9 @@ public interface Transport extends AutoCloseable {
         void onClient(long connection, Bytes frame);
 
         /**
-         * Receives a frame from an admitted client whose identity or permissions the transport knows. If a transport
-         * knows neither the identity nor the permissions, it calls {@link #onClient(long, Bytes)} instead, and its
-         * clients have all permissions.
+         * Receives a frame from an admitted client, if the transport knows the client's identity or permissions. If a
+         * transport knows neither the identity nor the permissions, it calls {@link #onClient(long, Bytes)} instead,
+         * and its clients have all permissions.
          *
          * <p>The default implementation calls {@link #onClient(long, Bytes)}.
          *
@@ -86,7 +86,7 @@ public interface Transport extends AutoCloseable {
             onClient(connection, frame);
         }
 
-        /** Reports that all frames that were ready to be read have been delivered. More may follow later. */
+        /** Reports that the transport has delivered all frames that were ready to be read. More may follow later. */
         void onBurstEnd();
 
         /**
@@ -243,7 +243,7 @@ public interface Transport extends AutoCloseable {
      * @param address {@code host:port}
      * @param hello a client's hello for the other side's {@link Receiver#onHello}; the hello that comes back is not
      *     validated
-     * @param question the request, head and body, no larger than the largest frame
+     * @param question the request, which consists of a head and a body and must not exceed the maximum frame size
      * @param answer receives the outcome. It is not called if this method throws. This method throws if the address is
      *     invalid, the request is too large, or the transport is not running
      */
@@ -320,9 +320,9 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Offers an I/O thread of the transport for the node's event loop, which saves thread switches between receiving
-     * and sending. The node calls this method once, after {@link #start}. The node's tasks on the thread are short and
-     * never block. After the last task has finished, another thread calls {@link #close}.
+     * Offers one of the transport's I/O threads to run the node's event loop. Sharing the thread saves thread switches
+     * between receiving and sending. The node calls this method once, after {@link #start}. The node's tasks on the
+     * thread are short and never block. After the last task has finished, another thread calls {@link #close}.
      *
      * @return the thread; null if the node should use its own thread
      */

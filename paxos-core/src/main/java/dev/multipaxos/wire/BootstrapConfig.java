@@ -32,7 +32,10 @@ public record BootstrapConfig(
     /** The quorum system that counts zones. */
     public static final String ZONES = "zones";
 
-    /** The group id of the host catalog: {@code Host} in ASCII. The groups in the catalog have lower ids. */
+    /**
+     * The group id of the host catalog: {@code Host} in ASCII. The groups that are listed in the catalog have lower
+     * ids.
+     */
     public static final int CATALOG = 0x486f7374;
 
     /** Copies the list. */
@@ -54,16 +57,17 @@ public record BootstrapConfig(
     }
 
     /**
-     * The history of another cluster from which a new cluster starts. All initial members must have the same origin, so
-     * that no member treats a slot as already chosen while the other members choose a value for that slot again.
+     * The history that a new cluster takes over from another cluster. All initial members must have the same origin.
+     * Otherwise one member could treat a slot as already chosen, while the other members choose a value for that slot
+     * again.
      *
      * @param founding a random id that is chosen for each bootstrap. If two clusters are restored from the same
      *     history, this id distinguishes their data directories
      * @param cluster the source cluster
      * @param slot the last slot of the history
      * @param node the member whose replica was used
-     * @param rescued whether the source cluster lost its majority, in which case the values that this member last voted
-     *     for are treated as chosen
+     * @param rescued whether the source cluster lost its majority, in which case the latest values accepted by the
+     *     member {@code node} are treated as chosen
      */
     public record Origin(long founding, long cluster, long slot, int node, boolean rescued) {
 

@@ -49,8 +49,8 @@ public record Contact(int node, String address, long bootCount, int priority, Ki
     }
 
     /**
-     * {@return whether this contact is newer than the known contact, or has the same boot count and supplies a kind
-     * that was unknown}
+     * {@return whether this contact supersedes the known contact} It does so if its boot count is higher. It also does
+     * so if the boot count and the address are the same, and only this contact specifies the node's kind.
      */
     public boolean isNewsAfter(Contact known) {
         return bootCount > known.bootCount

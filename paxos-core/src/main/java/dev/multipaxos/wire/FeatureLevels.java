@@ -10,8 +10,9 @@ import dev.multipaxos.wire.stored.StoreBinding;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The feature levels that one member, or all members, support ({@code docs/guide/upgrading.md}). Support for a number
- * implies support for all lower numbers, and 0 is the baseline that every version supports.
+ * The feature levels that one member, or all members, support ({@code docs/guide/upgrading.md}). Each component of this
+ * record is a number. Support for a number implies support for all lower numbers, and 0 is the baseline that every
+ * version supports.
  *
  * @param level the library's feature level. Level 0 is the first version. Level 1 adds {@link Command.Kind#RAISE}.
  *     Level 2 adds membership changes and {@link dev.multipaxos.core.Message.TakeOver}. Level 3 adds zones. Level 4
@@ -95,8 +96,8 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     }
 
     /**
-     * {@return these levels, with the library level capped at the level that is required to read a {@link
-     * Command.Kind#RAISE} command}
+     * {@return these levels, with the library level capped} The cap is the level that a node needs in order to read a
+     * {@link Command.Kind#RAISE} command.
      */
     public FeatureLevels asRaised() {
         return new FeatureLevels(Math.min(level, RAISE), version, valueBytes, frameBytes);

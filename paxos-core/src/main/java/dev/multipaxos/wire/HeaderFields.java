@@ -12,8 +12,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Helpers for hand-written decoders of heads (the Protocol Buffers headers of frames and records). {@link HeaderWriter}
- * is the encoding counterpart.
+ * Helpers for the hand-written code that decodes heads. A head is the Protocol Buffers header of a frame or record.
+ * {@link HeaderWriter} is the encoding counterpart.
  */
 public final class HeaderFields {
     /**

@@ -9,8 +9,8 @@ package dev.multipaxos.wire;
 public final class InstanceId {
 
     /**
-     * The id is unknown, because the state comes from a snapshot or a state machine's store that was written by a
-     * version that did not record the id.
+     * The id is unknown. The state comes from a snapshot or a state machine's store, and the library version that wrote
+     * the snapshot or store did not record the id.
      */
     public static final long UNKNOWN = 0;
 
@@ -19,7 +19,10 @@ public final class InstanceId {
 
     private InstanceId() {}
 
-    /** {@return the id of a cluster whose first session was opened with this token, in a batch with this timestamp} */
+    /**
+     * {@return the id of a cluster whose first session was opened with this random number ({@code token}), in a batch
+     * with this timestamp}
+     */
     public static long of(long token, long stampMillis) {
         return (token + stampMillis * 0x9E3779B97F4A7C15L) | Long.MIN_VALUE;
     }

@@ -113,8 +113,8 @@ public final class RegisterCodec {
     }
 
     /**
-     * Checks the length of a zone name. The check is needed because the name that a node announces may be written to
-     * the log when that node becomes a member.
+     * Checks the length of a zone name. The check is needed because a node announces its zone name, and that name may
+     * be written to the log when the node becomes a member.
      */
     public static String zone(String name) throws WireException {
         if (name.length() > ZONE_MAX) {

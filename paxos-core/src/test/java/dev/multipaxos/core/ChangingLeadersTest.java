@@ -77,8 +77,8 @@ class ChangingLeadersTest {
     }
 
     /**
-     * Nodes 2 and 3 have deposed node 1 and acknowledged the command that node 1 proposed. Node 1 then receives their
-     * delayed votes, and learns that it is the only voter from slot 3 on.
+     * Nodes 2 and 3 have deposed node 1 and acknowledged the command that node 1 proposed. Node 1 then receives the
+     * delayed votes of nodes 2 and 3, and learns that it is the only voter from slot 3 on.
      */
     @Test
     void a_read_must_be_confirmed_by_the_voters_at_the_start_of_its_round() {

@@ -237,9 +237,9 @@ class ChangingMembersTest {
         }
 
         /**
-         * Replaces a node with its twin, a second process with the same id and another data directory, or switches
-         * back. Initial members have no twins: their storage ids are recorded from the start, so their peers would
-         * reject a twin.
+         * Replaces a node with its twin, or switches back to the original node. A twin is a second process with the
+         * same id and another data directory. Initial members have no twins, because the storage id of an initial
+         * member is recorded from the start, and its peers would reject a twin.
          */
         private void switchToTwin(Cluster.Node node) {
             if (node.id <= founders) {

@@ -349,8 +349,9 @@ final class Cluster {
     }
 
     /**
-     * Checks that no slot is cleared (dropped from memory) before every remaining initial member has durably recorded
-     * it as chosen. Members that join later are not checked, because they fetch the cleared slots from their peers.
+     * Checks that a slot is cleared (dropped from memory) only after every remaining initial member has durably
+     * recorded the slot as chosen. Members that join later are not checked, because they fetch the cleared slots from
+     * their peers.
      */
     private void checkCleared(Replica replica) {
         for (Node node : nodes.values()) {

@@ -95,8 +95,8 @@ class DecidersTest {
     }
 
     /**
-     * Slot 3 was chosen with only node 4's vote. Node 1 knows that node 4 is the voter for that slot, but node 1 is
-     * elected by the voters of slot 2.
+     * Slot 3 was chosen with only node 4's vote. Node 1 knows that node 4 is the voter for slot 3, but node 1 is
+     * elected by the old configuration, which applies to slot 2.
      */
     @Test
     void a_leader_does_not_propose_to_a_new_configuration_before_its_members_have_promised() {
@@ -137,7 +137,7 @@ class DecidersTest {
         assertThat(cluster.replica(1).register().isSettled()).isTrue();
     }
 
-    /** As soon as a change that adds a joining node is requested, that node receives proposals and votes on them. */
+    /** A joining node starts to receive proposals, and to vote on them, as soon as its addition is requested. */
     @Test
     void the_vote_of_a_node_that_is_not_yet_a_member_does_not_count() {
         Cluster cluster = cluster(8, 1, 2, 3);
@@ -152,7 +152,10 @@ class DecidersTest {
         assertThat(cluster.replica(1).chosenUpTo()).isZero();
     }
 
-    /** Node 1 proposes to become the only voter, but another value is chosen in that slot. */
+    /**
+     * Node 1 proposes a change that would make it the only voter, but another value is chosen in the slot of that
+     * change.
+     */
     @Test
     void a_change_that_is_not_chosen_has_no_effect() {
         Cluster cluster = cluster(1, 1, 2, 3);

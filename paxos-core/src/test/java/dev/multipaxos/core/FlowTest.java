@@ -96,7 +96,7 @@ class FlowTest {
 
     @Test
     void a_member_reserves_memory_for_missed_slots_and_fetches_them_without_pausing() {
-        // A chunk fits one value, and each byte limit five values.
+        // A chunk holds one value, and each byte limit allows five values.
         Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 500);
         Cluster crowded = new Cluster(Configuration.majority(1, 2, 3), small);
         crowded.elect(1);
@@ -202,7 +202,7 @@ class FlowTest {
         assertThat(ticks).isLessThan(SLOTS);
         assertThat(asked.values().stream().filter(times -> times > 1).count())
                 .as("requests that were repeated while the response was in flight")
-                .isLessThanOrEqualTo(3); // Each repetition increases the timeout of later requests.
+                .isLessThanOrEqualTo(3); // Each repeated request increases the timeout of later requests.
     }
 
     @Test

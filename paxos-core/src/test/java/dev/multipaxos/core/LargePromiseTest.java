@@ -10,9 +10,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests a response to a Prepare when the response is too large for a queue, so that the excess is dropped. By default,
- * a leader may have 27 MiB in flight. However, the transport queues only 16 MiB for a peer, and the receiver's mailbox
- * has only 20 MiB for messages from members.
+ * Tests the case in which the response to a Prepare is too large for a queue. The part of the response that does not
+ * fit is dropped. By default, a leader may have 27 MiB in flight. However, the transport queues only 16 MiB for a peer,
+ * and the receiver's mailbox has only 20 MiB for messages from members.
  */
 class LargePromiseTest {
 

@@ -176,7 +176,7 @@ class LeaseTest {
     }
 
     @Test
-    void a_node_grants_no_lease_beyond_its_durable_limit_and_none_to_a_second_leader() {
+    void a_node_grants_no_lease_longer_than_its_recorded_limit_and_no_lease_to_a_second_leader() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3));
         cluster.step(2, new Input.MayGrantLeases(LENGTH - 1));
         cluster.elect(1);

@@ -60,7 +60,7 @@ class NumericLimitsTest {
     }
 
     @Test
-    void a_node_that_needs_a_ballot_after_the_maximum_round_throws() {
+    void a_node_throws_if_its_next_ballot_would_exceed_the_maximum_round() {
         cluster.elect(1);
         cluster.settle();
         cluster.step(2, new Input.Received(3, new Prepare(new Ballot(Long.MAX_VALUE, 3), 1, 1)));

@@ -30,7 +30,7 @@ class ParametersTest {
         "1, 2, 1, 2, 1, 1, 0, 5, -1, 1, leaseUseNanos",
         "1, 2, 1, 2, 1, 1, 0, 0, 0, 0, electionGrowthMax must"
     })
-    void an_invalid_parameter_is_rejected_by_name(
+    void an_invalid_parameter_is_rejected_with_its_name_in_the_message(
             int alpha,
             int ring,
             int heartbeat,

@@ -58,7 +58,8 @@ class QuorumReadsTest {
     }
 
     /**
-     * Slot 4 is the last slot for which node 1 is the voter. Node 9 has only reached slot 3 when it starts the read.
+     * Node 1 is the only member up to slot 4, and node 2 is the only member after that slot. Node 9 has only reached
+     * slot 3 when it starts the read.
      */
     @Test
     void a_read_needs_a_quorum_of_the_configuration_that_applies_after_the_reported_slot() {

@@ -26,8 +26,8 @@ class RandomSchedulesTest {
 
     private static final int EVENTS = 4_000;
     /**
-     * The range includes seed 1560, which is the first seed to detect the following bug: a leader learns that a value
-     * other than its own was chosen, but does not step down.
+     * The range includes seed 1560, which is the first seed whose run detects the following bug: a leader learns that a
+     * value other than its own was chosen, but does not step down.
      */
     private static final long SEEDS = 1_600;
 
@@ -60,7 +60,8 @@ class RandomSchedulesTest {
 
     private static final class Run {
         final SplittableRandom random;
-        final SplittableRandom transferRandom; // A separate generator, so that transfers do not alter the other runs.
+        // A separate generator, so that runs without leadership transfers are unaffected.
+        final SplittableRandom transferRandom;
         final double transferRate;
         final boolean isHosted;
         final Cluster cluster;
@@ -238,8 +239,8 @@ class RandomSchedulesTest {
         }
 
         /**
-         * Redelivers a pre-vote of the first campaign. From the response, the partitioned leader learns up to which
-         * slot the log is chosen.
+         * Redelivers a pre-vote of the first campaign. From the response, the partitioned leader learns how far the log
+         * has been chosen.
          */
         private void redeliverOldPreVote() {
             int from = 1 + random.nextInt(size);

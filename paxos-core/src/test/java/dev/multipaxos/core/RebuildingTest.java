@@ -120,7 +120,7 @@ class RebuildingTest {
      * become the leader.
      */
     @Test
-    void slots_that_only_the_rebuilding_node_knows_as_chosen_are_recovered_from_the_peers_votes() {
+    void slots_are_recovered_from_peer_votes_if_only_the_rebuilding_node_knows_that_they_are_chosen() {
         heal();
         cluster.crash(1);
         cluster.crash(2);
@@ -159,8 +159,8 @@ class RebuildingTest {
     }
 
     /**
-     * Followers exchange no messages, so node 1 knows only which slots the leader has. By default, node 1 would
-     * therefore fetch only from the leader.
+     * Followers exchange no messages, so node 1 knows which slots the leader has, but not which slots the other
+     * follower has. By default, node 1 would therefore fetch only from the leader.
      */
     @Test
     void a_lagging_node_fetches_from_other_peers_a_slot_that_the_leader_has_lost() {

@@ -129,8 +129,8 @@ class ReconfigurationTest {
     }
 
     /**
-     * The members have reported to the leader which slots they have stored. The leader has then dropped all slots from
-     * memory, and crashes.
+     * The members have reported to the leader which slots they have stored, and the leader has dropped all slots from
+     * memory. Then the leader crashes.
      */
     @Test
     void members_keep_reporting_the_slots_they_hold_until_a_change_is_settled() {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ReplicaTest {
 
     @Test
-    void a_group_of_one_leads_at_its_first_tick_and_commits_in_the_handler() {
+    void a_sole_member_leads_at_its_first_tick_and_chooses_values_without_messages() {
         Cluster cluster = Cluster.of(1);
         cluster.tick(1);
         assertThat(cluster.replica(1).isLeader()).isTrue();
@@ -277,7 +277,7 @@ class ReplicaTest {
 
     /** Covers the deliberate bug {@code cleared-is-empty} of the TLA+ model. */
     @Test
-    void a_slot_that_a_promise_reports_as_chosen_without_its_value_is_not_filled_with_a_no_op() {
+    void a_slot_is_not_filled_with_a_no_op_if_a_promise_reports_it_as_chosen_but_omits_its_value() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -306,7 +306,7 @@ class ReplicaTest {
     }
 
     @Test
-    void a_candidate_that_is_behind_fetches_what_a_quorum_has_chosen() {
+    void a_lagging_candidate_fetches_the_chosen_values() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();

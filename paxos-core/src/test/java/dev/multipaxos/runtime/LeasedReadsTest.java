@@ -254,7 +254,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void a_query_that_throws_after_the_lease_expired_is_returned_for_confirmation() {
+    void a_read_goes_back_to_the_loop_for_confirmation_if_its_query_throws_after_the_lease_expired() {
         assertThat(requestBudget.enter(1, 0)).isTrue();
         ReadCall<Integer> call = new ReadCall<>(
                 requestBudget,

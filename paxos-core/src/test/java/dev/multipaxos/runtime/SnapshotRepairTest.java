@@ -113,7 +113,7 @@ class SnapshotRepairTest {
     }
 
     @Test
-    void a_peer_snapshot_that_reaches_the_log_replaces_a_lost_snapshot() {
+    void a_peer_snapshot_that_covers_all_trimmed_slots_replaces_a_lost_snapshot() {
         executeUpTo(12);
         snapshots.onInstalled(new Snapshots.View(12, 77, 0));
         assertThat(isTaken()).isFalse();

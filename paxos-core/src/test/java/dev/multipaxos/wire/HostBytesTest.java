@@ -106,7 +106,7 @@ class HostBytesTest {
     }
 
     @Test
-    void a_claim_that_is_partial_or_out_of_range_is_refused() {
+    void a_host_heartbeat_with_an_incomplete_or_out_of_range_claim_is_refused() {
         String minusOne = "ffffffffffffffffff01";
         String beyondInt = "8180808010";
         assertRefused(

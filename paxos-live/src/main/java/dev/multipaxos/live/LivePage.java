@@ -41,7 +41,7 @@ public final class LivePage implements AutoCloseable {
     }
 
     /**
-     * Starts a page that shows a node and the state reported by the pages of other members.
+     * Starts a page that shows a node. The page also shows the state that the pages of other members report.
      *
      * @param node a node in this process; the page and the node may be closed in either order
      * @param address the listen address, such as {@code 8081}

@@ -27,7 +27,7 @@ final class MemberView implements AutoCloseable {
     }
 
     Map<String, Object> report() {
-        List<Map<String, Object>> slots = slots(); // Read first, so that the status is no older than the slots.
+        List<Map<String, Object>> slots = slots(); // Read the slots first, so that the status is at least as recent.
         NodeStatus status = node.status();
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("node", status.node());

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves a read-only web page that shows the ranges. For each range, the page shows the start key, hosts, leader,
- * requests and size. It also shows splits as they happen. The page calls {@link Ranges#status} at most once per second,
- * and only while a browser has the page open. This class requires {@code paxos-ranges}, which is not a transitive
- * dependency of this module.
+ * request rate and size. It also shows splits as they happen. The page calls {@link Ranges#status} at most once per
+ * second, and only while a browser has the page open. This class requires {@code paxos-ranges}, which is not a
+ * transitive dependency of this module.
  *
  * <p>Addresses have the same form as for {@link LivePage}. Like that page, this page has no authentication. The page
  * shows no values, but it does show the start key of each range.

@@ -68,7 +68,7 @@ class RangesPageTest {
     }
 
     @Test
-    void a_page_reports_the_ranges_of_a_server_and_that_its_client_was_closed() throws IOException {
+    void a_page_reports_the_ranges_of_a_server_and_later_reports_that_the_client_is_closed() throws IOException {
         String address;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             address = "127.0.0.1:" + free.getLocalPort();

@@ -64,8 +64,8 @@ final class Chrony implements IntervalClock {
 
     /**
      * A leap second. Hosts apply a leap second at slightly different moments, by stepping or slewing their clocks.
-     * Around that moment, the interval must therefore contain both the time with the leap second applied and the time
-     * without it.
+     * Around a leap second, the interval must therefore contain two times: one with the leap second applied and one
+     * without.
      *
      * @param midnight the end of the UTC day
      * @param step how the clock moves: back for an inserted second, forward for a deleted second

@@ -8,8 +8,8 @@ import java.util.List;
  * A clock that knows its maximum error. Transactions and single reads are correct with any clock. A bounded clock (a
  * clock with a guaranteed maximum error) adds a guarantee for views, which are snapshot reads: a view includes every
  * result that any client received before the view began. To provide this guarantee, a commit waits until its timestamp
- * is certainly in the past. The wait lasts as long as the clock's interval is wide. See {@code docs/guide/ranges.md}
- * for the guarantees of each clock.
+ * is certainly in the past. The duration of the wait equals the width of the clock's interval. See {@code
+ * docs/guide/ranges.md} for the guarantees of each clock.
  */
 @FunctionalInterface
 public interface IntervalClock {
@@ -55,7 +55,7 @@ public interface IntervalClock {
 
     /**
      * {@return the default clock, which needs no error bound and never delays a commit} Timestamps follow the hosts'
-     * clocks. If a client has already seen a higher timestamp, they continue from that timestamp instead.
+     * clocks. If a client has already seen a higher timestamp, new timestamps continue from that higher value instead.
      */
     static IntervalClock hybrid() {
         return new IntervalClock() {

@@ -96,8 +96,9 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Sets the clock, from which clients also get the time. The default is {@link IntervalClock#hybrid}. Views get
-         * the additional guarantee of a bounded clock only after all servers have a bounded clock.
+         * Sets the server's clock. Clients also get the time from this clock. The default is {@link
+         * IntervalClock#hybrid}. Views get the additional guarantee of a bounded clock only after all servers have a
+         * bounded clock.
          *
          * @param clock the clock
          * @return this
@@ -132,9 +133,9 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Sets the size above which a range splits. The default is 64 MiB. Two adjacent ranges merge only if their size
-         * is below a quarter of this value. A larger size means fewer ranges, but snapshots and splits delay each range
-         * for longer.
+         * Sets the size above which a range splits. The default is 64 MiB. Two adjacent ranges merge only if their
+         * combined size is below a quarter of this value. A larger size means fewer ranges, but each snapshot or split
+         * then causes a longer delay in its range.
          *
          * @param bytes heap usage, as counted by {@link RangeStatus#bytes}; at least 4 KiB
          * @return this
@@ -146,7 +147,7 @@ public final class RangeServer implements AutoCloseable {
 
         /**
          * Sets the load at which a range splits. The default is 20,000 requests per second for one minute. Two adjacent
-         * ranges merge only if their load is below a tenth of this rate.
+         * ranges merge only if their combined load is below a tenth of this rate.
          *
          * @param callsPerSecond reads and commits per second at the range's leader; positive
          * @param lasting how long the load must be sustained; positive

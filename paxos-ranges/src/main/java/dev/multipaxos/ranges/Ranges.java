@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a sorted map. {@link RangeServer}s store the map in many groups, called ranges, each of which has a span
+ * A client of a sorted map. {@link RangeServer}s store the map in many groups, called ranges. Each range holds a span
  * of the keys. Transactions over any keys are strictly serializable, regardless of clock accuracy. See {@code
  * docs/guide/ranges.md}.
  *
@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Failures</b> are {@link RangesException}s and {@link PaxosException}s. Nothing was written unless {@link
  * PaxosException#mayHaveBeenApplied} returns true; if it returns true, the transaction takes effect either completely
- * or not at all. Within a transaction, a read or write that uses this client but bypasses the transaction throws {@link
- * IllegalStateException}.
+ * or not at all. Within a transaction, this client throws {@link IllegalStateException} if a read or write bypasses the
+ * transaction.
  */
 public final class Ranges implements AutoCloseable {
 

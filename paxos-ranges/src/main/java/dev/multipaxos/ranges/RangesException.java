@@ -35,7 +35,7 @@ public abstract sealed class RangesException extends RuntimeException {
         /**
          * Reports a view that has expired.
          *
-         * @param message a message that includes the time of the view and the time of the range
+         * @param message a message that includes the view's timestamp and the range's current clock value
          */
         public TooOld(String message) {
             super(message);

@@ -139,10 +139,10 @@ public final class Table<K, V> {
     }
 
     /**
-     * Returns this table with an in-process cache. {@link #get} reads from the cache. It sees every transaction that
-     * was acknowledged more than {@code maxAge} earlier. It also sees every transaction that wrote through the returned
-     * object. Transactions also read from the cache: a stale value causes a retry, never an incorrect commit. Scans and
-     * views bypass the cache.
+     * Returns this table with an in-process cache. {@link #get} reads from the cache. Such a read sees every
+     * transaction that was acknowledged more than {@code maxAge} earlier. The read also sees every transaction that
+     * wrote through the returned object. Transactions also read from the cache: a stale value causes a retry, never an
+     * incorrect commit. Scans and views bypass the cache.
      *
      * @param maxAge the maximum staleness of a value returned by {@link #get}, as measured by this process's monotonic
      *     clock

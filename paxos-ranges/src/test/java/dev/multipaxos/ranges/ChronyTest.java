@@ -100,7 +100,7 @@ class ChronyTest {
     }
 
     @Test
-    void a_normal_report_in_the_repeated_second_keeps_the_wider_bound() throws IOException {
+    void the_bound_stays_wide_during_a_leap_second_even_if_chrony_reports_the_status_normal() throws IOException {
         step = Duration.ofDays(1).minusMillis(500);
         Chrony clock = chrony(REPORT.replace("Normal", "Insert second"));
         Files.writeString(directory.resolve("report"), REPORT.replace("-0.001000000", "-0.101000000"));

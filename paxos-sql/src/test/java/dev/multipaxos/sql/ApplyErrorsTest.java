@@ -87,7 +87,7 @@ class ApplyErrorsTest {
     }
 
     @Test
-    void a_recursive_cascade_in_member_dependent_order_conflicts_with_concurrent_inserts() {
+    void a_recursive_cascade_conflicts_with_concurrent_inserts_if_its_order_can_differ_between_members() {
         createVersions("TEXT");
         Commit delete = trial("DELETE FROM version WHERE id = '1'");
         insertChain();

@@ -67,7 +67,7 @@ class DroppedParentsTest {
     }
 
     @Test
-    void dropping_a_parent_is_refused_before_its_first_child_is_inserted() {
+    void dropping_a_parent_with_rows_is_refused_even_if_the_child_table_is_empty() {
         create("CASCADE");
         member.transact(sql -> sql.update("INSERT INTO customer VALUES(1, 1234)"));
         assertThatThrownBy(() -> member.migrate("2", "DROP TABLE customer")).isInstanceOf(SqlException.Refused.class);

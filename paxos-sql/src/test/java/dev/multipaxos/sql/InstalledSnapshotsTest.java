@@ -51,7 +51,7 @@ class InstalledSnapshotsTest {
     }
 
     @Test
-    void a_snapshot_preserves_the_last_change_of_each_table() throws IOException {
+    void a_snapshot_records_when_each_table_last_changed() throws IOException {
         Rehearsed<Long> relying = one.rehearse(sql -> {
             sql.relyOn("t");
             return sql.update("INSERT INTO s VALUES(6)");
@@ -80,7 +80,7 @@ class InstalledSnapshotsTest {
     }
 
     @Test
-    void replicas_report_the_same_one_of_several_violated_constraints_after_a_snapshot() throws IOException {
+    void after_a_snapshot_replicas_report_the_same_constraint_if_several_are_violated() throws IOException {
         one.migrate(
                 "2",
                 "CREATE TABLE u(id INTEGER PRIMARY KEY, a, b, c); CREATE UNIQUE INDEX z ON u(a); CREATE UNIQUE INDEX m ON u(b);"

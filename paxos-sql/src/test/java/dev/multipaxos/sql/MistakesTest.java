@@ -48,7 +48,8 @@ class MistakesTest {
             database.close();
             closed.countDown();
             callerNotified
-                    .await(); // Without this wait, the caller could see the next statement fail instead of NodeStopped.
+                    // Without this wait, the caller could get the next statement's error instead of NodeStopped.
+                    .await();
             return sql.update("INSERT INTO t VALUES(2)");
         }));
         Thread caller = new Thread(transaction, "caller");

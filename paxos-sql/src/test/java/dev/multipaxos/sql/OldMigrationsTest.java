@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.sqlite.SQLiteConnection;
 
 /**
- * Tests migrations that can occur in logs written by earlier versions. The current version refuses these migrations in
- * the trial run that precedes a proposal.
+ * Tests migrations that can occur in logs written by earlier versions. The current version tries a migration out before
+ * proposing it, and refuses these migrations in that trial run.
  */
 class OldMigrationsTest {
     private static final String TABLE = "CREATE TABLE Offer(id INTEGER PRIMARY KEY, ends TEXT)";

@@ -108,7 +108,7 @@ class TrialLimitsTest {
     }
 
     @Test
-    void time_between_statements_does_not_count() throws SQLException {
+    void time_between_statements_does_not_count_toward_the_time_limit() throws SQLException {
         AtomicLong nanos = new AtomicLong();
         SpeculativeTransaction trial = begin(nanos::get, () -> Long.MAX_VALUE);
         trial.queryLong("SELECT 1");
@@ -117,7 +117,7 @@ class TrialLimitsTest {
     }
 
     @Test
-    void a_statement_that_fills_the_disk_is_interrupted_while_space_is_left() throws SQLException {
+    void a_statement_that_consumes_disk_space_is_interrupted_before_the_disk_is_full() throws SQLException {
         AtomicLong nanos = new AtomicLong();
         AtomicLong free = new AtomicLong(1_000);
         SpeculativeTransaction trial =

@@ -236,9 +236,9 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Sets the thresholds for low and exhausted disk space. By default, the thresholds are the size of 16 segments and
-     * of 4 segments, respectively. With the default segment size, these are 1 GiB and 256 MiB. On a small volume, the
-     * defaults are lower.
+     * Sets the thresholds for low and exhausted disk space. By default, {@code warnBytes} is the size of 16 segments,
+     * and {@code stopBytes} is the size of 4 segments. With the default segment size, these are 1 GiB and 256 MiB. On a
+     * small volume, the defaults are lower.
      *
      * @param warnBytes if fewer bytes than this are free, the node warns ({@link DiskSpace.Level#LOW}); a higher value
      *     gives operators more time
@@ -663,7 +663,7 @@ public final class FileStorage implements DurableStorage {
         if (backgroundDeleter != null) {
             backgroundDeleter.close();
         }
-        ownThreads.forEach(this::closeQuietly); // This is quick, because the threads stop between two writes.
+        ownThreads.forEach(this::closeQuietly); // This is quick, because each thread stops after its current write.
         ownThreads.clear();
         closeQuietly(reader == null ? null : reader::close);
         closeQuietly(journal == null ? null : journal::close);

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The storage calls both methods while it is being opened, and waits for their results. After that, the thread
  * {@code paxos-storage-keys} calls the methods every ten seconds, without blocking the storage. These calls check that
- * the current key, and all keys that the files need, would be available after a restart. Once a key has been returned,
- * it is cached until the storage is closed.
+ * a restart would find the current key and every key that the files need. Once a key has been returned, it is cached
+ * until the storage is closed.
  */
 public interface StorageKeys {
 

@@ -20,15 +20,15 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Enumerates the disk states that a crash may leave after the operations so far. Operations that a file fsync or a
- * directory fsync covers always survive. The other operations are divided into parts, and each part may survive or be
+ * Enumerates the disk states that a crash may leave after the operations so far. An operation always survives if a file
+ * fsync or a directory fsync covers it. The other operations are divided into parts, and each part may survive or be
  * lost independently:
  *
  * <ul>
  * <li>A change of file names may survive or be lost, regardless of earlier changes, because no file system is trusted
  *     to keep such changes in order. A rename is atomic.
- * <li>Each sector of a write may survive or be lost. A sector may survive even if a later write to that sector is lost.
- *     Sectors that the write does not change are not counted.
+ * <li>Each sector of a write may survive or be lost. An earlier write to a sector may survive even if a later write to
+ *     that sector is lost. Sectors that the write does not change are not counted.
  * <li>A file that grew has its new size or its old size. With the old size, data after the old end is lost. With the
  *     new size, unwritten bytes are zero.
  * <li>A truncation, which is always the last operation on a file, may survive or be lost. </ul>

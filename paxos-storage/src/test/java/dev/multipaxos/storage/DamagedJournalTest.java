@@ -63,7 +63,7 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void a_segment_that_does_not_name_its_predecessor_fails_the_start() throws Exception {
+    void a_segment_with_a_wrong_link_to_its_predecessor_fails_the_start() throws Exception {
         write(1, 3);
         String second = JournalFiles.segment(disk, 1);
         JournalFiles.rewritePredecessor(

@@ -52,7 +52,7 @@ class JournalTest {
     }
 
     @Test
-    void appended_records_are_durable_after_idle_and_before_a_trim() throws Exception {
+    void appended_records_are_synced_when_the_storage_is_idle_and_before_a_trim() throws Exception {
         Fixture.start(storage);
         Stored.of(1, 1, 10).appendTo(storage);
         storage.idle();

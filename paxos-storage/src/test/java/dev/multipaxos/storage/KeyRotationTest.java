@@ -173,7 +173,8 @@ class KeyRotationTest {
     }
 
     @Test
-    void a_power_loss_at_any_step_of_a_rotation_keeps_the_snapshot_and_the_rotation_can_be_repeated() throws Exception {
+    void the_snapshot_survives_a_power_loss_at_any_step_of_a_key_rotation_and_the_rotation_can_be_repeated()
+            throws Exception {
         SplittableRandom random = new SplittableRandom(1);
         boolean finished = false;
         for (int step = 0; !finished; step++) {

@@ -187,7 +187,7 @@ class SegmentReuseTest extends SmallSegments {
 
     /**
      * Creates a record whose bytes are all 1, so that new records in a reused file overwrite sectors with identical
-     * content. If the earlier fsync of such a sector failed, {@link MemoryDisk} never writes the sector, because its
+     * content. If an earlier fsync of such a sector failed, {@link MemoryDisk} never writes the sector, because its
      * content has not changed.
      */
     private static Stored ones(long slot, int bytes) {

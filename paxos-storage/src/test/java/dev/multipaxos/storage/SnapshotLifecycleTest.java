@@ -141,7 +141,8 @@ class SnapshotLifecycleTest {
     }
 
     @Test
-    void a_new_snapshot_replaces_an_unverified_one_only_if_a_verified_one_is_known_to_be_intact() throws Exception {
+    void a_new_snapshot_replaces_an_unverified_snapshot_only_if_a_verified_snapshot_is_known_to_be_intact()
+            throws Exception {
         SnapshotStore.Id counts = commitVerified(10);
         commitUnverified(20);
         restart();

@@ -68,7 +68,7 @@ class TrimGroupsTest extends SmallSegments {
     }
 
     @Test
-    void the_keep_bytes_of_trim_groups_override_the_requests_of_all_groups_and_apply_exactly() throws Exception {
+    void a_multi_group_trim_keeps_exactly_the_bytes_that_it_requests_and_overrides_earlier_requests() throws Exception {
         write(1, 5);
         long behindTheFirst = storage.durablePosition() - start(1);
         storage.trim(1, 5, storage.durablePosition(), Long.MAX_VALUE);

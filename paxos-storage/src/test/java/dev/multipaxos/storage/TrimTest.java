@@ -47,7 +47,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void a_record_without_a_slot_retains_its_segment_until_it_is_appended_again() throws Exception {
+    void the_segment_of_a_record_without_a_slot_is_kept_until_the_record_is_appended_again() throws Exception {
         new Stored(1, 3, 0, 0, Bytes.utf8("a promise")).appendTo(storage);
         storage.sync();
         long end = storage.durablePosition();
@@ -59,7 +59,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void the_journal_keeps_the_most_bytes_that_any_group_requested_in_its_latest_trim() throws Exception {
+    void the_bytes_to_keep_are_the_maximum_of_the_latest_requests_of_all_groups() throws Exception {
         write(1, 9);
         long end = storage.durablePosition();
         storage.trim(2, 0, 0, Long.MAX_VALUE);
@@ -92,7 +92,8 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void a_segment_that_the_manifest_omits_is_deleted_if_older_and_fails_the_start_if_newer() throws Exception {
+    void an_unlisted_segment_is_deleted_if_it_is_older_than_the_manifest_and_fails_the_start_if_it_is_newer()
+            throws Exception {
         write(1, 5);
         trim(1, 2); // one segment
         runBackgroundTasks();

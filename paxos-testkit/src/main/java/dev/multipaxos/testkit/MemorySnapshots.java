@@ -350,8 +350,8 @@ final class MemorySnapshots implements SnapshotStore {
         }
 
         /**
-         * Marks the writer as finished before an operation, so that the writer stays finished if the operation fails.
-         * The caller clears the flag if the operation succeeds.
+         * Sets the flag that marks the writer as finished. Called before an operation, so that the writer stays
+         * finished if the operation fails. The caller clears the flag if the operation succeeds.
          */
         private void step() throws StorageException {
             if (finished) {

@@ -76,7 +76,7 @@ public final class MemoryStorage implements DurableStorage {
     public MemoryStorage() {}
 
     /**
-     * Simulates a power loss. Any node that still uses this storage fails from now on.
+     * Simulates a power loss. From now on, a node fails if it still uses this storage.
      *
      * @return a storage with all synced data, for the next node to open
      */

@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
 final class Change {
     private static final long POLL_MILLIS = 100;
     private static final long ID_MAX = 1L << 53; // Some JSON parsers would round larger numbers.
-    // While the stage stays the same and only its numbers change, one line is printed per this many polls.
+    // The number of polls per printed line, while the stage of the change stays the same and only the numbers in its
+    // description change.
     private static final int POLLS_PER_LINE = 10;
 
     @Option(

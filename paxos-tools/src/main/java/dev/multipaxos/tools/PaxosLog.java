@@ -3,7 +3,7 @@ package dev.multipaxos.tools;
 import picocli.CommandLine.Command;
 
 /**
- * The command {@code bin/paxos-log}. It offers only those subcommands of {@link Paxos} that read directories. {@code
+ * The command {@code bin/paxos-log}. It offers only the subcommands of {@link Paxos} that read directories. {@code
  * paxos-log} is the program name under which these subcommands were first provided.
  */
 @Command(

@@ -25,8 +25,9 @@ record Setting(String value, String place, Path directory) {
     }
 
     /**
-     * {@return the value as a path} This method expands a leading {@code ~} itself. No shell processes the values in a
-     * settings file, and a shell does not expand a {@code ~} that follows the equals sign of an option.
+     * {@return the value as a path} This method expands a leading {@code ~} itself, for two reasons. The values in a
+     * settings file never pass through a shell, and a shell does not expand a {@code ~} that follows the equals sign of
+     * an option.
      */
     Path path() {
         try {

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 /**
  * Reads a file of settings: lines of {@code name = value}. A {@code #} at the start of a line or after a space begins a
  * comment, unless the {@code #} is inside a quoted value. This class does not use {@link java.util.Properties}, because
- * that class would remove the backslashes of a Windows path and would keep comments as part of the value.
+ * {@code Properties} would remove the backslashes of a Windows path and would keep comments as part of the value.
  */
 final class SettingsFile {
 

@@ -75,7 +75,8 @@ class ConnectionTest {
                 "'a b.p12'# ours | a b.p12",
                 "\u00A0“a.p12” | a.p12",
             })
-    void a_comment_or_quotes_around_a_value_are_not_part_of_it(String written, String value) throws IOException {
+    void a_value_excludes_its_surrounding_quotes_and_a_trailing_comment(String written, String value)
+            throws IOException {
         for (Charset charset : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
             Path file = Files.writeString(
                     directory.resolve("settings"), "\uFEFFat = # none\r\nkey-store = " + written + "\r\n", charset);

@@ -18,7 +18,7 @@ class QuorumLayoutTest {
     }
 
     @Test
-    void the_same_ids_keep_their_zones_and_quorums() {
+    void zones_and_quorums_are_kept_if_the_member_ids_are_unchanged() {
         assertThat(QuorumLayout.apply(of(1, 2, 3), OLD, null, null)).isEqualTo(OLD);
         assertThat(QuorumLayout.expression(OLD))
                 .endsWith("\"3=db3:1\").withZones(\"a=1\", \"b=2\", \"c=3\").withQuorums(3, 1)");

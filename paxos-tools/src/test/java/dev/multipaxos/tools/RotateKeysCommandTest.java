@@ -36,7 +36,7 @@ class RotateKeysCommandTest {
     }
 
     @Test
-    void an_idle_member_and_a_witness_finish_a_rotation_and_fail_without_their_keys() throws IOException {
+    void a_rotation_finishes_on_an_idle_member_and_a_witness_but_fails_if_the_key_file_is_missing() throws IOException {
         List<String> addresses = Ports.freeAddresses(2);
         String at = addresses.get(0);
         Path keys = Files.writeString(files.resolve("keys"), "old " + "1".repeat(64) + "\n");

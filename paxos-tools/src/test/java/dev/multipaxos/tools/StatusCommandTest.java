@@ -63,7 +63,7 @@ class StatusCommandTest {
     }
 
     @Test
-    void a_change_without_a_quorum_ends_after_the_timeout() {
+    void a_membership_command_without_a_quorum_gives_up_after_the_timeout() {
         cluster.node(2).close();
         cluster.node(3).close();
         CommandOutput result =

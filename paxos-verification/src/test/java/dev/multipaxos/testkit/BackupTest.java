@@ -333,7 +333,7 @@ class BackupTest {
             backupThread.start();
             Cluster.await(() -> lastSlotIn(backups) > 0);
             add(node, 4);
-            Bookmark last = new Bookmark(); // The status may not yet show the slot of a completed command.
+            Bookmark last = new Bookmark(); // status() may not yet show the slot of a completed command.
             node.propose(1L, last).join();
             Cluster.await(() -> lastSlotIn(backups) >= last.slot());
             backupThread.interrupt();

@@ -184,9 +184,9 @@ class BootstrapCorrectionTest {
     }
 
     /**
-     * Node 1 may vote, because a majority of the others have pinned (durably recorded) its storage id. The others then
-     * switch to another member list and back. If they forgot the pinned id, a second node 1 with a different disk could
-     * vote too.
+     * Node 1 is allowed to vote, because a majority of the others have pinned (durably recorded) its storage id. The
+     * others then switch to another member list and back. If they forgot the pinned id, a second node 1 with a
+     * different disk could vote too.
      */
     @Test
     void a_member_that_reverts_to_a_member_list_remembers_the_storage_ids_recorded_under_that_list() {
@@ -194,7 +194,7 @@ class BootstrapCorrectionTest {
             Membership list = members(count, 7_000);
             PaxosNode<Long, Long> one = start(1, list);
             int needed = (count - 1) / 2 + 1;
-            for (int id = 2; id <= 1 + needed; id++) { // The other nodes run one at a time, so none of them may vote.
+            for (int id = 2; id <= 1 + needed; id++) { // The others run one at a time, so none is allowed to vote.
                 PaxosNode<Long, Long> other = start(id, list);
                 int last = id;
                 Cluster.await(() -> !one.status().membership().awaitedFounders().contains(last)

@@ -66,8 +66,8 @@ final class Caller {
     }
 
     /**
-     * Checks that each successful command was executed once, and that a failed command was executed at most once, and
-     * only if its exception reports that it may have been applied.
+     * Checks that each successful command was executed once, and each failed command at most once. A failed command
+     * must not have been executed unless its exception reports that it may have been applied.
      */
     void verify(Map<Long, Long> executed) {
         calls.forEach((command, call) -> verify(command, call, executed.getOrDefault(command, 0L)));

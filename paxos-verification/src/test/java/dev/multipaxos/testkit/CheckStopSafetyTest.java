@@ -49,14 +49,14 @@ class CheckStopSafetyTest {
     }
 
     @Test
-    void a_connected_member_with_a_full_disk_does_not_count() {
+    void a_connected_member_with_a_full_disk_is_reported_as_unavailable() {
         cluster.disk(3).pretend(new DiskSpace(DiskSpace.Level.FULL, 5));
         await(() -> check(1).unavailable().getOrDefault(3, "").contains("disk"));
         assertThat(check(1).isSafeToStop(2)).isFalse();
     }
 
     @Test
-    void the_check_follows_a_membership_change() {
+    void the_check_uses_the_new_members_after_a_membership_change() {
         cluster.node(1).members().remove(3).future().join();
         await(() -> check(1).members().size() == 2);
         assertThat(check(1).isSafe()).isFalse();

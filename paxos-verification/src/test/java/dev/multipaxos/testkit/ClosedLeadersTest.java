@@ -31,7 +31,7 @@ class ClosedLeadersTest {
     }
 
     @Test
-    void leadership_is_transferred_to_the_target_regardless_of_the_member_that_gets_the_request() {
+    void leadership_is_transferred_to_the_target_no_matter_which_member_gets_the_request() {
         ConcurrentLinkedQueue<Integer> reportedLeaders = new ConcurrentLinkedQueue<>();
         try (Cluster cluster = new Cluster(3)) {
             cluster.listener = new NodeListener() {

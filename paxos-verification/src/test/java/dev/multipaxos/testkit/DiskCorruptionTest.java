@@ -121,7 +121,7 @@ class DiskCorruptionTest {
         disks[1].listener().journalDamaged("somewhere", upTo);
         await(() -> disks[1].held(slot) == 0);
         await(() -> taken.size() == 2);
-        disks[1].listener().journalDamaged("somewhere", upTo); // Each background check of the disk reports it again.
+        disks[1].listener().journalDamaged("somewhere", upTo); // Each scrub reports the same corruption again.
         propose(node, 20);
         assertThat(node.snapshot().join()).isGreaterThan(slot);
         await(() -> taken.size() >= 3); // The listener may be notified after the caller.

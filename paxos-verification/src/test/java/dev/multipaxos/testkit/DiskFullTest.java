@@ -39,7 +39,7 @@ class DiskFullTest {
 
     private static void isRefused(PaxosNode<Long, Long> node) {
         Cluster.await(
-                () -> { // The event loop may not yet have seen the disk level that the status shows.
+                () -> { // The status may show a disk space level before the event loop has seen it.
                     try {
                         node.propose(1_000L, Duration.ofMillis(1)).join();
                         return false;
@@ -161,7 +161,8 @@ class DiskFullTest {
             for (int id = 1; id <= 3; id++) {
                 isRefused(cluster.node(id));
                 int node = id;
-                Cluster.await(() -> !cluster.node(node).status().isLeader()); // A leader may first try a transfer.
+                // It may first try to transfer leadership.
+                Cluster.await(() -> !cluster.node(node).status().isLeader());
                 assertThat(cluster.node(id)
                                 .read(Consistency.LOCAL, () -> cluster.counter(node).sum)
                                 .join())

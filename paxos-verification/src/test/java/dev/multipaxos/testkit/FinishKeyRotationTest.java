@@ -205,7 +205,7 @@ class FinishKeyRotationTest {
     }
 
     @Test
-    void an_ordinary_snapshot_deletes_the_old_journal_only_after_restore_has_worked() throws Exception {
+    void an_ordinary_snapshot_deletes_the_old_journal_only_after_the_node_has_restored_a_snapshot() throws Exception {
         alone(plain(1)).propose(SECRET, LONG).join();
         supply(1);
         PaxosNode<String, String> unproved = alone(encrypted(1));

@@ -42,7 +42,7 @@ class FreshnessTest {
     }
 
     @Test
-    void a_read_after_an_unreached_bookmark_fails_and_reports_both_slots() {
+    void a_read_with_an_unreached_bookmark_fails_and_reports_the_executed_and_the_required_slot() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             Bookmark seen = new Bookmark();
             cluster.node(1).propose(1L, seen).join();

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests with which disks a node may vote. The cases are the first start, a wiped disk, a duplicate node, and a stale
- * copy of a data directory ({@code docs/internals/protocol.md} §8, Identity).
+ * Tests whether a node is allowed to vote with a given disk. The cases are the first start, a wiped disk, a duplicate
+ * node, and a stale copy of a data directory ({@code docs/internals/protocol.md} §8, Identity).
  */
 @Timeout(120)
 class IdentityTest {

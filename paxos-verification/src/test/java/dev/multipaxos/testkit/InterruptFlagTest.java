@@ -415,7 +415,7 @@ class InterruptFlagTest {
     }
 
     @Test
-    void a_host_of_stored_groups_keeps_working_when_every_callback_leaves_the_flag_set() {
+    void a_host_with_durable_state_machines_keeps_working_when_every_callback_leaves_the_flag_set() {
         runHost(GroupType.stored(
                 "stored", (name, store) -> enter("factory", new StoredMachine()), codec("commands"), codec("answers")));
         assertThat(called).contains("open", "executed");

@@ -120,7 +120,7 @@ class JoiningOverTcpTest {
     void when_two_nodes_join_with_one_id_the_node_that_is_not_added_stops_with_the_reason() throws Exception {
         startAll();
         PaxosNode<Long, Long> one = cluster.join(new Member(4, after[0]), before);
-        cluster.nodes.put(5, one); // Frees the map key 4, so that the cluster closes both nodes.
+        cluster.nodes.put(5, one); // Keeps the first node under another key, so the cluster closes both nodes.
         cluster.disks.put(4, new MemoryStorage());
         PaxosNode<Long, Long> other = cluster.join(new Member(4, after[1]), before);
         assertThat(cluster.node(1).members().add(4).future().get(60, TimeUnit.SECONDS))

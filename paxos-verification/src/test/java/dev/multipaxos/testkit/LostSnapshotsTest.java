@@ -136,7 +136,7 @@ class LostSnapshotsTest {
         List<Long> installed = new CopyOnWriteArrayList<>();
         cluster.start(3, recordingInstalls(cluster.disk(3), installed, () -> store(cluster.disk(3), slot, content)));
         assertThat(cluster.counter(3).sum).isGreaterThanOrEqualTo(21);
-        // Otherwise the next run would trim and record the snapshot again.
+        // Wait for the trim. Otherwise the next run would trim the journal and record the snapshot again.
         await(() -> cluster.disk(3).trimmedUpTo(1) == slot);
         assertThat(installed).as("recorded at startup and again for the trim").containsExactly(slot, slot);
         assertThat(increment(cluster.node(3))).isEqualTo(22);

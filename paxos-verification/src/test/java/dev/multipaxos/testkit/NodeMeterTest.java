@@ -81,7 +81,7 @@ class NodeMeterTest {
     }
 
     @Test
-    void a_meter_receives_the_requests_of_its_own_node_and_the_work_for_requests_of_any_node() {
+    void a_meter_sees_only_local_requests_but_sees_executed_commands_and_fsyncs_of_any_origin() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(cluster.awaitLeader());
             PaxosNode<Long, Long> other =
@@ -152,7 +152,7 @@ class NodeMeterTest {
                     if (method.getDeclaringClass() == Object.class) {
                         return "the bad meter"; // The result of toString().
                     }
-                    Thread.currentThread().interrupt(); // The next read or write would close the file channel.
+                    Thread.currentThread().interrupt(); // If the flag stayed set, file I/O would close the channel.
                     throw new StackOverflowError();
                 });
         try (Cluster cluster = new Cluster(1)) {
@@ -190,7 +190,7 @@ class NodeMeterTest {
             }
             node.close();
             assertThat(node.status().failure()).isNull();
-            go.countDown(); // Closing the cluster then need not wait again.
+            go.countDown(); // Unblocks the meter, so that closing the cluster does not wait for it.
         } finally {
             go.countDown();
         }

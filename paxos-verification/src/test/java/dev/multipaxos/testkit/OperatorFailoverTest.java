@@ -148,7 +148,8 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void members_that_do_not_know_the_read_barrier_confirm_a_backup_with_a_query() throws IOException {
+    void a_query_confirms_that_a_backup_is_fresh_if_the_members_do_not_support_read_index_requests()
+            throws IOException {
         fault = (address, request) -> request.task() == Task.READ_INDEX ? new Operate(Task.STATUS, 0, 0) : request;
         for (int i = 0; i < 3; i++) {
             write();

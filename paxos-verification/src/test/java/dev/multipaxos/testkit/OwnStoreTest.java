@@ -182,7 +182,7 @@ class OwnStoreTest {
     }
 
     @Test
-    void an_unverified_snapshot_is_not_installed_when_the_log_after_the_store_is_complete() {
+    void an_unverified_snapshot_is_not_installed_if_the_log_has_every_slot_after_the_durable_slot() {
         for (int life = 0; life < 2; life++) {
             try (PaxosNode<Long, Long> node = single.start(1, machine, disk)) {
                 assertThat(machine.installs).isZero();
@@ -266,7 +266,7 @@ class OwnStoreTest {
         };
     }
 
-    /** A snapshot that an operator requested lets the node trim the log beyond the durable slot of the store. */
+    /** If an operator requests a snapshot, the node can trim the log beyond the store's durable slot. */
     @Test
     void a_store_that_lags_behind_a_corrupt_snapshot_catches_up_from_the_other_members() {
         MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};

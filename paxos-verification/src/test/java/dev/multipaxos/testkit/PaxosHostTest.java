@@ -243,7 +243,7 @@ class PaxosHostTest {
     void a_start_fails_if_a_group_type_is_missing_or_node_and_host_directories_are_confused() {
         hosts.start(1, 2, 3);
         hosts.createCounters(1);
-        hosts.get(1).create(COUNTER, "later").join(); // This slot's vote durably records the first creation as chosen.
+        hosts.get(1).create(COUNTER, "later").join(); // Voting on this also records the first creation as chosen.
         await(() -> hosts.get(1).status().resting() == 2);
         hosts.stop(1, 2, 3);
         GroupType<Counter, Long, Long> other =

@@ -260,7 +260,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void a_start_without_the_snapshot_that_a_trimmed_log_needs_reports_the_missing_file() throws StorageException {
+    void a_start_reports_the_missing_file_if_the_log_is_trimmed_and_the_snapshot_is_gone() throws StorageException {
         PaxosNode<Long, Long> node = single.start(1);
         increment(node);
         long slot = node.snapshot().join();

@@ -101,7 +101,7 @@ class StoreBindingTest {
     }
 
     @Test
-    void a_store_without_a_binding_opens_beside_its_own_journal_and_is_bound_by_the_next_command() throws IOException {
+    void an_unbound_store_opens_with_its_own_journal_and_is_bound_by_the_next_command() throws IOException {
         StoredSum store = storeAfter("own", 5).withoutBinding();
 
         try (PaxosNode<Long, Long> node = nodes.member("own", 1, store)) {
@@ -113,7 +113,7 @@ class StoreBindingTest {
     }
 
     @Test
-    void a_store_without_a_binding_is_refused_beside_a_log_that_contradicts_it() throws IOException {
+    void an_unbound_store_is_refused_if_the_log_contradicts_it() throws IOException {
         StoredSum olderAhead = storeAfter("first", 20).withoutBinding();
         StoredSum olderBehind = storeAfter("second", 2).withoutBinding();
         storeAfter("own", 10);
@@ -130,12 +130,12 @@ class StoreBindingTest {
     }
 
     @Test
-    void existing_data_that_the_store_does_not_declare_reaches_the_members_that_are_added() {
+    void added_members_receive_existing_data_even_if_the_store_does_not_declare_it() {
         growToThree(0);
     }
 
     @Test
-    void existing_data_that_the_store_reports_at_a_slot_reaches_the_members_that_are_added() {
+    void added_members_receive_existing_data_if_the_store_reports_a_slot_for_it() {
         growToThree(1);
     }
 

@@ -80,7 +80,7 @@ class VersionsTest {
     private Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
     private Limits limits = Limits.defaults();
     private volatile boolean dropsUpgrades;
-    private volatile int upgradeSender; // The last member whose feature-level upgrade was dropped.
+    private volatile int upgradeSender; // The sender of the last dropped message that raises the feature levels.
     private int earlier; // The member that pretends to run the first library version.
     private Versions last = new Versions(); // The state machine of the most recent start.
 

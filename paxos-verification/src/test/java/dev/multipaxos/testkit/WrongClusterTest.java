@@ -60,7 +60,7 @@ class WrongClusterTest {
     }
 
     @Test
-    void a_joining_node_whose_seed_was_corrected_stops_without_serving_the_first_cluster() {
+    void a_node_that_joined_the_wrong_cluster_stops_without_serving_it_once_its_seeds_are_corrected() {
         PaxosNode<Long, Long> staging = nodes.member("staging", 1, new Counter());
         nodes.member("production", 2, new Counter()).propose(1_000L).join();
         try (PaxosNode<Long, Long> mistaken = nodes.join("new", 3, new Counter(), 1)) {

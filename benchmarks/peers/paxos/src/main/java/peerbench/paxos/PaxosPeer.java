@@ -41,8 +41,8 @@ import peerbench.Replica;
  * <li>{@code shared=false} runs the protocol and the connections on separate threads.
  * <li>{@code loop=true} fsyncs the journal on the protocol thread.
  * <li>{@code lease=true} uses lease reads.
- * <li>{@code proved=true} retains no extra log for unverified snapshots, as if the member had already verified a
- *     snapshot by restoring it.
+ * <li>{@code proved=true} makes a member trim its log as if it had already verified a snapshot by restoring that
+ *     snapshot. The member then keeps no extra log slots as a fallback.
  * <li>{@code tls=true} encrypts all connections.
  * <li>{@code read} sets the freshness of reads: {@code quorum}, {@code age} (at most one second old), {@code bookmark}
  *     or {@code local}.
@@ -176,8 +176,8 @@ public final class PaxosPeer implements Peer {
                 int own = Math.min(CLIENT_CALLS, CLIENT_BYTES / payload);
                 return waiting < Limits.SESSION_WINDOW
                         ? (int) Math.min(own, waiting)
-                        // The client sends at most SESSION_WINDOW commands at a time, so it cannot exceed the member's
-                        // limit.
+                        // The member's limit is at least SESSION_WINDOW commands here, and the client never sends more
+                        // than that at a time.
                         : own;
             }
 

@@ -24,7 +24,7 @@ class PageTest {
 
     private static final Path PAGE = Path.of("..", "..", "docs", "guide", "getting-started.md");
     private static final int SEEDS = 50; // the default of @ClusterTest
-    private static final int FINDING_MIN = 35; // About nine seeds in ten find the bug.
+    private static final int FINDING_MIN = 35; // About 90% of the runs find the bug.
     private static final int PRINTED = 3; // A @ClusterTest stops after this many failures.
     private static final long EVENTS = 5_000; // the default of @ClusterTest
 

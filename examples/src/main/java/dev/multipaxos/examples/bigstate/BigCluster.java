@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Runs three member processes. One member stays offline until it can no longer catch up from the journals of the other
- * members.
+ * Runs three member processes. One member stays offline for so long that it can no longer catch up from the journals of
+ * the other members.
  */
 final class BigCluster implements AutoCloseable {
     /** The id of the member that goes offline. */

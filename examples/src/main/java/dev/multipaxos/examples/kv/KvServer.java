@@ -223,7 +223,8 @@ final class KvServer implements Callable<Integer> {
                 .retention(Retention.defaults()
                         .withSnapshotEveryBytes(snapshotEveryMib << 20)
                         .withKeepBytes(keepMib << 20)
-                        // No extra log is needed, because tests verify that the snapshots can be restored.
+                        // Tests verify that the snapshots can be restored, so no extra log slots are kept as a
+                        // fallback.
                         .withUnverifiedSnapshotLogBytes(0))
                 .timing(lease ? timing.withLease(timing.electionTimeout()) : timing)
                 .listener(new NodeListener() {

@@ -58,7 +58,7 @@ final class MembersCommands implements Callable<Integer> {
     /** The options and logic that all membership changes share. */
     static final class Change {
         private static final long POLL_MILLIS = 100;
-        // Limits the output when the progress changes but its stage and node stay the same.
+        // While the stage and the node stay the same, progress is printed at most once per this many polls.
         private static final long POLLS_PER_LINE = 10;
 
         @Mixin

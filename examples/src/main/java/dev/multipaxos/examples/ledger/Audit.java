@@ -25,8 +25,8 @@ final class Audit {
     /** Prints the checks that pass, and returns the violations. */
     List<String> run(Books books, Tally tally) throws InterruptedException {
         List<String> wrong = new ArrayList<>();
-        // Check this first. The transaction below would release any keys that a dead client still holds, and would
-        // thereby hide them from this check.
+        // Run this check first. The transaction below would release any keys that a dead client still holds, so a later
+        // check would not find those keys.
         awaitIdle();
         Books.Closing closing =
                 conditionPoller.get("a transaction to read the total", () -> Optional.of(books.closing()));

@@ -94,8 +94,8 @@ public final class LedgerClient {
     }
 
     /**
-     * Reads balances. Reads need no disk access. Even if transfers are slow, the reads therefore keep the range of the
-     * most used account ({@link Books#HOT}) busy enough to split.
+     * Reads balances, so that the range with the most used account ({@link Books#HOT}) stays busy enough to split.
+     * Reads need no disk access, so they provide this load even if transfers are slow.
      */
     private void readBalances() {
         try {

@@ -14,7 +14,7 @@ import java.util.Optional;
 final class LedgerScenario {
     private static final int CLIENTS = 3;
 
-    /** The number of acknowledged transfers that counts as progress. */
+    /** How many transfers must be acknowledged to show that the ledger is making progress. */
     private static final int PROGRESS = 25;
 
     private final Processes processes;

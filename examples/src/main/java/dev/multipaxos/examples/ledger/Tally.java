@@ -52,7 +52,10 @@ final class Tally {
         return tellers.getOrDefault(teller, Map.of()).getOrDefault(step, 0L);
     }
 
-    /** {@return a message for each teller whose stored counter is lower or higher than its reports allow} */
+    /**
+     * {@return a message for each teller whose stored counter is too low or too high for the transfers that the teller
+     * has reported}
+     */
     synchronized List<String> differences(Map<String, Long> counters) {
         Set<String> all = new TreeSet<>(tellers.keySet());
         all.addAll(counters.keySet());

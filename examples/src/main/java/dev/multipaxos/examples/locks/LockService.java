@@ -106,8 +106,8 @@ public final class LockService implements StateMachine<Request, Reply> {
     }
 
     /**
-     * Removes an entry that the session owns or, if {@code next} is not null, reassigns the entry to the session {@code
-     * next}. Returns 0 if the session does not own the entry.
+     * Removes or reassigns an entry that {@code session} owns. An item is reassigned to the session {@code next}, or
+     * removed if {@code next} is null. A place is always removed. Returns 0 if {@code session} does not own the entry.
      */
     private Reply replace(Request request, long session, @Nullable Long next) {
         SortedMap<Long, Entry> all = all(request);

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A place in a waiting line. The place lasts as long as the client's session. The requests to join and leave the line
- * effectively never time out. After a timeout, the client could have a place without knowing it, and that place would
- * block all later waiters.
+ * effectively never time out. If they could time out, the client might have a place without knowing it, and that place
+ * would block all later waiters.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // If a request fails, the place is removed when the session ends.
 final class Place implements AutoCloseable {

@@ -32,11 +32,11 @@ class CompactionIT {
     private static final int OUTSTANDING = 4;
 
     /**
-     * The limit on the size of a data directory. The limit allows for the log that is written between two snapshots,
-     * and for as much log again while a snapshot is being written. It also allows for the log that is retained before
-     * the snapshot, for two snapshots of the state, and for four journal segments. These are the active segment, the
-     * next segment, a segment that is being deleted, and a segment that is kept because its last record is still
-     * needed.
+     * The limit on the size of a data directory. The limit allows for the log data that is written between two
+     * snapshots, and for the same amount again while a snapshot is being written. It also allows for the retained log
+     * data that precedes the snapshot, for two snapshots of the state, and for four journal segments. The four segments
+     * are the active segment, the next segment, a segment that is being deleted, and a segment that is kept because its
+     * last record is still needed.
      */
     private static final long DIRECTORY_BYTES_MAX =
             (2L * SNAPSHOT_EVERY_MIB + KEEP_MIB + 4L * SEGMENT_MIB) * MIB + 2L * (Rewrites.KEYS + 1) * VALUE_BYTES;

@@ -154,8 +154,8 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     }
 
     /**
-     * Starts all stopped servers and waits until each one knows a leader. The wait is needed because a server that
-     * knows no leader may still be waiting to hear from an initial member, and the test might kill that member next.
+     * Starts all stopped servers and waits until each one knows a leader. Until a server knows a leader, it may still
+     * need a message from one of the initial members. Without the wait, the test might kill that member too early.
      */
     int start() {
         processes.values().forEach(ServerProcess::start);

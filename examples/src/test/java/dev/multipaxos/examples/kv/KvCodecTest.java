@@ -58,7 +58,7 @@ class KvCodecTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void a_command_that_is_truncated_or_too_long_is_unreadable(KvCommand command) {
+    void a_command_with_missing_or_extra_bytes_is_unreadable(KvCommand command) {
         byte[] bytes = KvCodec.commands().encode(command).toArray();
         for (int length = 0; length < bytes.length; length++) {
             assertThat(KvCodec.commands().decode(Bytes.wrap(bytes, 0, length)))

@@ -13,8 +13,8 @@ class LeaderKillIT {
     private static final int OUTSTANDING = 2;
 
     /**
-     * The number of writes to wait for after a kill or a restart. It exceeds the number of writes in flight, so some of
-     * these writes are proposed after that kill or restart.
+     * The number of writes to wait for after a kill or a restart. This number exceeds the number of writes in flight,
+     * so some of the awaited writes are proposed after that kill or restart.
      */
     private static final int MORE = 100;
 

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
 
-/** Uses strace(1) to fail a system call of a server, or to kill the server at a system call. */
+/** Uses strace(1) to make one of a server's system calls fail, or to kill the server at a system call. */
 final class Strace {
     private static final int HEADER_BYTES = 8_192;
 
@@ -48,7 +48,7 @@ final class Strace {
     static List<String> killingAtSync(int n) {
         return List.of(
                 "strace",
-                "-D", // runs the tracer as a child, so the started process is the server
+                "-D", // runs strace as a child, so the process that the test starts is the server itself
                 "-f",
                 "-qq",
                 "-o",

@@ -47,7 +47,7 @@ class LedgerTest {
     }
 
     @Test
-    void a_total_adds_up_only_with_all_accounts_all_money_and_no_debt() {
+    void a_total_is_valid_only_with_the_right_account_count_and_sum_and_no_negative_balance() {
         assertThat(new Books.Total(1_000, 1_000_000, 0).addsUp()).isTrue();
         assertThat(new Books.Total(999, 1_000_000, 0).addsUp()).isFalse();
         assertThat(new Books.Total(1_000, 1_000_001, 0).addsUp()).isFalse();

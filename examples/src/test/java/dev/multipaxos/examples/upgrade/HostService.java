@@ -34,7 +34,7 @@ final class HostService implements Service {
                 .storage(Service.storage(directory.resolve("log")))
                 .transport(NettyTransport.tcp())
                 .timing(TIMING)
-                // A host's journal is trimmed only by journal compaction.
+                // A host trims its journal only during a compaction, and this low threshold makes compactions frequent.
                 .retention(RETENTION.withSnapshotEveryBytes(32 << 10))
                 .types(memoryType, storedType)
                 .start();

@@ -25,7 +25,7 @@ final class MixedCluster {
     static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final int MORE = 25;
-    // This many padded commands in each of two lanes fill a journal segment.
+    // A journal segment is full after two lanes have each written this many padded commands.
     private static final int MORE_OF_A_SERVICE = 5;
     private static final Pattern LANE = Pattern.compile("(\\w+)=(\\d+)");
 

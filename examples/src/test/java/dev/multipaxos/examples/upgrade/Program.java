@@ -31,7 +31,8 @@ final class Program implements AutoCloseable {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Dkv.log=INFO",
-                "-Djava.io.tmpdir=" + log.getParent(), // A killed process leaves SQLite's native library there.
+                // A killed process leaves SQLite's native library in its temporary directory.
+                "-Djava.io.tmpdir=" + log.getParent(),
                 "-Dlogback.configurationFile="
                         + Path.of("src/test/resources/logback-test.xml").toAbsolutePath(),
                 "-cp",

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 
 /**
  * A sorted map in two ranges. Each transaction increments the counter of a lane (a sequence of writes; see {@link
- * Lanes}) in the first range. It also writes a key that records this write in the second range. Ranges have no local
- * reads, so each server uses its own client to read the state that it reports.
+ * Lanes}) in the first range. In the second range, the transaction adds a key that records this write. Ranges have no
+ * local reads, so each server uses its own client to read the state that it reports.
  */
 final class RangesService implements Service {
 

@@ -37,7 +37,8 @@ final class SqlService implements Service {
 
             @Override
             public String state() {
-                // A local read does not wait for the migration, which this member may not have executed yet.
+                // This member may not have executed the migration that creates the tables yet, and a local read does
+                // not wait for that migration.
                 if (database.query(Consistency.LOCAL, "SELECT 1 FROM sqlite_schema WHERE name = 'step'")
                         .isEmpty()) {
                     return Service.state(Map.of(), Map.of());

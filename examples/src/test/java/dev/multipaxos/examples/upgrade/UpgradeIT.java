@@ -93,7 +93,7 @@ class UpgradeIT {
     }
 
     /**
-     * The addresses of two initial members use spellings of localhost that the current version normalizes. The journal
+     * Two initial members spell localhost in their addresses in ways that the current version normalizes. The journal
      * of one member is corrupted before its upgrade, and that member recovers the lost data from its peers. Snapshots
      * are sent in both directions between the versions.
      */
@@ -139,7 +139,7 @@ class UpgradeIT {
         cluster.start(3, earlier(version));
         cluster.startClient("now", 4, today(version));
         cluster.awaitMore();
-        // member 3 may be the leader, and a joining node cannot follow a leader of that version
+        // member 3 may be the leader, and a joining node cannot follow a leader of the earlier version
         cluster.member(3).kill();
         cluster.awaitMore();
         cluster.start(3, earlier(version));
@@ -220,7 +220,7 @@ class UpgradeIT {
      */
     @ParameterizedTest
     @MethodSource("versionsWithServices")
-    void data_of_a_store_a_host_sql_and_ranges_opens_intact_after_a_kill(String version) {
+    void the_data_of_each_service_opens_intact_after_a_kill(String version) {
         bootstrap(1, earlier(version), ServiceKind.values());
         cluster.startClient("then", 2, earlier(version));
         cluster.awaitMore();
@@ -240,7 +240,7 @@ class UpgradeIT {
 
     @ParameterizedTest
     @MethodSource("versionsWithServices")
-    void stores_hosts_sql_and_ranges_are_upgraded_member_by_member_under_load(String version) {
+    void each_service_is_upgraded_member_by_member_under_load(String version) {
         bootstrap(3, earlier(version), ServiceKind.values());
         cluster.startClient("then", 2, earlier(version));
         cluster.startClient("now", 1, today(version));
@@ -272,8 +272,8 @@ class UpgradeIT {
     }
 
     /**
-     * Keeps a member down until the two other members no longer hold the commands that it missed, either on disk or in
-     * memory.
+     * Keeps a member down until the commands that it missed are gone from the disks and the memory of the two other
+     * members.
      */
     private void catchUpBySnapshot(int lagging, Version ofLagging, Version ofOthers) {
         cluster.member(lagging).close();

@@ -132,7 +132,7 @@ final class MeterSet {
     }
 
     /**
-     * Finds the meters with this name, and calls {@link #evict} for each value that the given tag has in those meters.
+     * Finds the meters with this name, and collects their values of the given tag. Calls {@link #evict} for each value.
      */
     void evictAll(String name, String tag) {
         for (Meter meter : registry.find(name).tagKeys(tag).meters()) {

@@ -77,7 +77,8 @@ final class StatusGauges {
     private void health() {
         gauge("paxos.ready", null, "1 if the node is ready to serve requests", StatusGauges::ready);
         for (NodeHealth.Reason reason : NodeHealth.Reason.values()) {
-            if (reason != NodeHealth.Reason.STOPPED) { // paxos.role and paxos.failed already report a stop.
+            // paxos.role and paxos.failed already show that a node has stopped.
+            if (reason != NodeHealth.Reason.STOPPED) {
                 gauge(
                         "paxos.problem",
                         null,

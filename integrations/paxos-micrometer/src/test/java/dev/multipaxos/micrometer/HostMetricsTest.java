@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class HostMetricsTest {
 
     @Test
-    void groups_are_measured_together_until_the_metrics_are_closed() {
+    void groups_of_one_type_share_their_meters_and_closing_the_metrics_removes_the_meters() {
         MockClock clock = new MockClock();
         SimpleMeterRegistry registry = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
         try (PaxosHost host = CounterHost.start()) {

@@ -127,7 +127,7 @@ class PaxosMetricsTest {
             assertThat(value("paxos.role", "role", "stopped")).isZero();
             again.propose(1L).join();
             assertThat(registry.get("paxos.propose").timer().count()).isEqualTo(1);
-            before.close(); // A late close must not remove the new meters.
+            before.close(); // Closing the old node's metrics must not remove the new node's meters.
             assertThat(registry.getMeters()).hasSize(meters);
             after.close();
             assertThat(registry.getMeters()).isEmpty();

@@ -27,7 +27,7 @@ class SecurityGaugesTest {
     }
 
     @Test
-    void the_gauges_report_the_first_expiry_and_the_outdated_files() {
+    void the_gauges_report_the_earliest_certificate_expiry_and_the_files_without_the_current_key() {
         CertificateStatus tls = new CertificateStatus(
                 List.of(new Certificate("own", 0, 9_000), new Certificate("authority", 0, 7_000)), "");
 

@@ -69,7 +69,7 @@ public final class Batcher {
     private final List<Chunk> closing = new ArrayList<>();
     private long waitingBytes;
     private boolean isCrowded;
-    // when the clocks were last read; the initial 0 may lie in the future, as nanoTime can be negative
+    // when the clocks were last read; nanoTime can be negative, so the initial value 0 may be a future time
     private long clockReadNanos;
 
     /**
@@ -159,7 +159,7 @@ public final class Batcher {
             }
         }
         if (!proposed && waiting.isEmpty() && replica.isLeader() && clock.isTimerDue()) {
-            clock.sessionRefresh().advanceTime(); // there is no waiting command to advance log time
+            clock.sessionRefresh().advanceTime(); // no command is waiting that would advance log time
             proposed = renewSessions(driver);
         }
         return proposed;
@@ -310,7 +310,7 @@ public final class Batcher {
 
     /**
      * Sets whether other groups keep the disk and network busy. If they do, a batch that is not full waits until no
-     * slot is in flight, because a second slot in flight would only make the batches smaller.
+     * slot is in flight. Proposing the batch earlier would only make the batches smaller.
      */
     public void crowded(boolean now) {
         isCrowded = now;

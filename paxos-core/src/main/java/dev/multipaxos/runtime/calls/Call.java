@@ -107,7 +107,7 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
         }
     }
 
-    /** Fails the call before its future has been returned to the caller. */
+    /** Fails a call whose future has not been returned to the caller yet. */
     public final void refuse(Throwable cause) {
         over.set(true);
         failFuture(cause);
@@ -118,7 +118,7 @@ public abstract class Call<T> implements LoopEvent<CallEvents> {
 
     /**
      * Completes the future. The call counts against the budget until this point, so the budget also limits the number
-     * of calls that are queued after slow callbacks.
+     * of calls that are waiting for slow callbacks to finish.
      */
     private void completeFuture(T answer) {
         requestBudget.leave(1, bytes);

@@ -86,7 +86,7 @@ public final class Callbacks {
     }
 
     /**
-     * Starts work on a thread, and returns whether that succeeded. If no thread can be created, the node keeps running.
+     * Starts work on a thread, and returns whether that succeeded. A failure to create a thread does not stop the node.
      */
     private static boolean tryStart(ThreadPoolExecutor by, Runnable work) {
         try {

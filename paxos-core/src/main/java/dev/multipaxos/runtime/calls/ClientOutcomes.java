@@ -66,7 +66,7 @@ public final class ClientOutcomes {
     }
 
     /**
-     * Routes the future results of a session to a connection. For an {@code OPEN} command, which has no session yet,
+     * Routes all later results of a session to a connection. For an {@code OPEN} command, which has no session yet,
      * {@code session} is the number that identifies the command.
      */
     void watch(long session, long connection) {

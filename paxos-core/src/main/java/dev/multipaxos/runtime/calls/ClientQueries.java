@@ -218,7 +218,7 @@ final class ClientQueries {
 
         private void leave() {
             taken.leave(1, bytes);
-            query = null; // frees the payload, since the ended read may stay queued for a long time
+            query = null; // frees the payload, since the read may stay queued for a long time after it has ended
         }
 
         private void end(Status status, Bytes payload) {

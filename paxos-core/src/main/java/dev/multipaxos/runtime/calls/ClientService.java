@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class ClientService {
     private static final Logger LOG = LoggerFactory.getLogger(ClientService.class);
 
-    /** One client may use at most the total budget divided by this number. */
+    /** The limit for one client is the total budget divided by this number. */
     private static final int SHARE = 4;
 
     private final int node;

@@ -53,7 +53,7 @@ public final class CommandCheck implements Job {
         void deliver(boolean leading, int leader);
     }
 
-    /** The event that returns a completed check to the loop. */
+    /** The event that carries the result of a check back to the event loop. */
     public static final class Checked implements LoopEvent<CallEvents> {
         private final Answer answer;
 
@@ -108,7 +108,7 @@ public final class CommandCheck implements Job {
         });
     }
 
-    /** Passes the queued checks to the check thread. */
+    /** Passes the queued checks to the validation thread. */
     public void handOver() {
         queue.push();
     }

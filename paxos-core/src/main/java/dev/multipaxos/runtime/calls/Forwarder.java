@@ -23,8 +23,8 @@ public final class Forwarder {
     private static final Logger LOG = NodeLog.of(Forwarder.class);
 
     /**
-     * The reason that is given when a command to raise the cluster's feature levels is rejected because it does not
-     * come from the leader.
+     * The reason for rejecting a command that would raise the cluster's feature levels. Only the leader may issue such
+     * a command.
      */
     static final String ONLY_A_LEADER = "only the leader may raise the cluster's feature levels";
 

@@ -17,7 +17,9 @@ final class LastReadIndex {
         this.nanoTime = nanoTime;
     }
 
-    /** Keeps the confirmation that was requested last, regardless of the order of the responses. */
+    /**
+     * Records a confirmed read index. If responses arrive out of order, the index from the most recent request is kept.
+     */
     void note(long confirmedSlot, long whenAskedNanos) {
         if (!ever || whenAskedNanos - askedNanos > 0) {
             ever = true;

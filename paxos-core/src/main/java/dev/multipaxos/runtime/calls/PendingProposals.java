@@ -138,8 +138,8 @@ public final class PendingProposals {
                 continue;
             }
             session.recordSent(nowNanos);
-            // The apply thread may be completing the call right now, which could raise the session's floor (the lowest
-            // sequence number whose result is kept) above this call.
+            // The session's floor is the lowest sequence number whose result is kept. The apply thread may be
+            // completing the call right now, which could raise the floor above the call's sequence number.
             long floor = Math.min(session.floor(), call.sequence());
             target.send(new Command(Command.Kind.APPLY, session.id(), call.sequence(), floor, call.payload()), call);
         }
@@ -185,8 +185,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Resends all calls after the leader or its ballot has changed, because commands in flight may be lost. The batcher
-     * must be cleared first.
+     * Resends all calls after a change of leader or ballot, because the commands in flight may have been lost. The
+     * batcher must be cleared first.
      */
     public void leaderChanged() {
         unsent.clear();

@@ -171,9 +171,9 @@ public final class PendingReads {
     }
 
     /**
-     * Serves reads under the lease. If the clock shows that the lease is held, the slots that this node knows to be
-     * chosen include every command acknowledged before that clock reading. The reads arrived before the clock reading,
-     * so they miss no command that was acknowledged before they arrived. Without a lease, the reads are handled like
+     * Serves reads under the lease. If the clock shows that the lease is held, then every command acknowledged before
+     * that clock reading is in a slot that this node knows to be chosen. The reads arrived before the clock reading, so
+     * they miss no command that was acknowledged before they arrived. Without a lease, the reads are handled like
      * linearizable reads.
      */
     private void answerByLease(Replica replica) {
@@ -303,7 +303,7 @@ public final class PendingReads {
                         : "");
     }
 
-    /** Abandons the reads that match a predicate, because their client has disconnected. */
+    /** Abandons the reads that match a predicate. Called when the client that sent those reads has disconnected. */
     void giveUp(Predicate<ReadTask> unwanted) {
         ready.forEach(read -> {
             if (!read.isOver() && unwanted.test(read)) {

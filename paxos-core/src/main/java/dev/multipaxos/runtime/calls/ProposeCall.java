@@ -39,8 +39,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     private long sequence; // 0 until a number is assigned
     private Stage stage = Stage.HERE;
     /**
-     * How often the command was submitted to a leader, not counting submissions that were refused before they entered a
-     * slot. While the count is 0, the command cannot be executed.
+     * The number of times that the command was submitted to a leader. A submission is not counted if it was refused
+     * before the command entered a slot. While the count is 0, the command cannot be executed.
      */
     private int submissions;
     /**
@@ -144,7 +144,10 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         notBeforeNanos = againNanos;
     }
 
-    /** Records that one leader will never propose the forwarded command. Another leader may still propose it. */
+    /**
+     * Records that the leader that received the forwarded command will never propose it. Another leader may still
+     * propose it.
+     */
     void copyRefused() {
         submissions--;
     }

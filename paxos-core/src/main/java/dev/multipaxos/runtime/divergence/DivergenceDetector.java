@@ -105,10 +105,10 @@ public final class DivergenceDetector {
     private final BuildFingerprint program;
     private final long timeoutNanos;
     private final Context context;
-    private final TreeMap<Long, Round> rounds = new TreeMap<>(); // by the last slot of the interval
-    // the kinds of digest that have matched a majority in this run
+    private final TreeMap<Long, Round> rounds = new TreeMap<>(); // keyed by the last slot of the interval
+    // the kinds of digest on which this node has agreed with a majority in this run
     private final Set<Part> agreed = EnumSet.noneOf(Part.class);
-    // when each disagreement was last logged, by the way it splits the members
+    // when each disagreement was last logged; the key describes which members disagree
     private final Map<String, Long> reportedNanos = new HashMap<>();
     private boolean stopping;
 
@@ -148,7 +148,7 @@ public final class DivergenceDetector {
         recordDigest(from, digest, round(digest.upTo()), nowNanos);
     }
 
-    /** Evaluates the intervals for which the wait for missing digests has timed out. */
+    /** Evaluates each interval whose missing digests have not arrived within the timeout. */
     public void sweep(long nowNanos) {
         for (Round round : rounds.values()) {
             if (!round.judged && round.own != null && nowNanos - round.ownNanos >= timeoutNanos) {
@@ -207,9 +207,8 @@ public final class DivergenceDetector {
             report(difference, "No majority agrees, so no member stops", nowNanos);
         } else if (program.isKnown() && agreed.contains(part)) {
             stop(difference);
-            // another run may encode equal state differently, for example if the encoding depends on object identity or
-            // the
-            // host name
+            // another process may encode equal state differently, for example if the encoding depends on object
+            // identity or the host name
         } else {
             report(
                     difference,

@@ -8,7 +8,7 @@ import dev.multipaxos.runtime.node.HostedNode;
 
 /**
  * The resources that a node shares with its host when it is one of many groups in a process. Such a node gets timer
- * ticks only during the host's periodic {@linkplain HostedNode#visit visit} to it.
+ * ticks only when the host {@linkplain HostedNode#visit visits} it, which happens periodically.
  *
  * @param requestBudget the node's budget for pending calls
  * @param callbacks runs the stages that the application chains to the futures of its calls
@@ -37,8 +37,8 @@ public record Hosting(
         long runningMillis();
 
         /**
-         * {@return the meters that record the groups' journal syncs} These meters are not reported. When a group syncs,
-         * its records have usually been synced already.
+         * {@return the meters that record the groups' journal syncs} These meters are not reported, because a group's
+         * records have usually been synced already by the time the group requests a sync.
          */
         Meters forces();
     }

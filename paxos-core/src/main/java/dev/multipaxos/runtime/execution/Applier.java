@@ -288,8 +288,8 @@ public final class Applier implements Job {
     }
 
     /**
-     * {@return the last slot that this node already covers} Another member's snapshot is useful to this node only if
-     * the snapshot ends after this slot. Any thread may call this.
+     * {@return the last executed slot; on a witness, the last slot of its newest snapshot} Another member's snapshot is
+     * useful to this node only if the snapshot ends after this slot. Any thread may call this.
      */
     public long covered() {
         return isWitness() ? keptUpTo : executedUpTo;
@@ -354,9 +354,9 @@ public final class Applier implements Job {
     }
 
     /**
-     * {@return the last executed slot} If a caller has already received a result from the slot that is still being
-     * executed, that slot is returned instead, because the caller must never see a slot earlier than that of its
-     * result. Any thread may call this.
+     * {@return the last executed slot} A caller may already have received a result from a slot that is still being
+     * executed. In that case, this method returns that slot instead, so that the caller never sees a slot earlier than
+     * the one that produced its result. Any thread may call this.
      */
     public long shownUpTo() {
         return Math.max(executed, completionSink.answeredUpTo());
@@ -511,8 +511,8 @@ public final class Applier implements Job {
     }
 
     /**
-     * Queues a read until its slot is executed. The slot may be executed much later or never, so abandoned reads are
-     * purged to keep them from piling up.
+     * Queues a read until its slot is executed. The slot may be executed much later or never. Abandoned reads would
+     * pile up in the meantime, so they are purged.
      */
     private void await(Read read) {
         if (waiting.size() >= waitingMax) {

@@ -30,8 +30,8 @@ public record CapturedState(
         Snapshot application) {
 
     /**
-     * The first slot that the initial members decide. If the membership has changed, it is stored in the snapshot's
-     * header.
+     * The first slot that the initial members decide. If the membership has changed since then, the new membership is
+     * stored in the snapshot's header.
      */
     static final long FOUNDING_SLOT = 1;
 

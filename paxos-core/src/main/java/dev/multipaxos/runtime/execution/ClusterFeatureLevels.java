@@ -14,8 +14,8 @@ import java.util.List;
 public final class ClusterFeatureLevels {
 
     /**
-     * The key of the entry that holds the levels in a state machine's own store. The same entry also records the data
-     * directory and the cluster that the store belongs to.
+     * The key of the entry that holds the levels in a state machine's own store. The same entry also records which data
+     * directory and which cluster the store belongs to.
      */
     static final Bytes KEY = Bytes.utf8("v");
 

@@ -154,8 +154,8 @@ public final class DigestAccumulator {
     }
 
     /**
-     * Hashes a result regardless of the order of its bytes, because the elements of a {@code Set.of} or a map of enums
-     * are encoded in a different order in each process. Any single flipped bit changes the hash.
+     * Hashes a result. The hash ignores the order of the bytes, because each process encodes the elements of a {@code
+     * Set.of} or a map of enums in a different order. Any single flipped bit changes the hash.
      */
     private static long content(Bytes answer) {
         byte[] array = answer.array();

@@ -493,7 +493,7 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * {@return the size in bytes that the session table counts for the results that it retains} Any thread may call
+     * {@return the size in bytes of the retained results, as counted by the session table} Any thread may call
      * this.
      */
     public long answerBytes() {

@@ -42,7 +42,10 @@ public final class LogEvents {
         return implement(innermost(machine), "nextTimer") || handlesSessionEnd(machine);
     }
 
-    /** {@return whether the state machine handles the end of a session, and so may keep state that a session owns} */
+    /**
+     * {@return whether the state machine handles the end of a session} Such a state machine may keep state that belongs
+     * to a session.
+     */
     public static boolean handlesSessionEnd(StateMachine<?, ?> machine) {
         return implement(innermost(machine), "sessionEnded", StateMachine.Context.class, long.class);
     }
@@ -75,8 +78,8 @@ public final class LogEvents {
     }
 
     /**
-     * {@return the session id that the state machine sees for a command} If the state machine uses events, the id is 0
-     * until the log enables them, because until then the state machine would not be notified of the session's end.
+     * {@return the session id that the state machine sees for a command} If the state machine uses events and the log
+     * has not enabled them yet, the id is 0, because the state machine would not be notified when the session ends.
      */
     long visibleSession(long session) {
         return !used || haveBegun() ? session : 0;

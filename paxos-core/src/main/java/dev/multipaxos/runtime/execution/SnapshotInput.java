@@ -15,8 +15,8 @@ public final class SnapshotInput extends InputStream {
     private static final int PIECE_BYTES = 256 << 10;
 
     /**
-     * The maximum number of reads at the end of the stream. A caller that exceeds this limit is assumed to be ignoring
-     * the end of the stream, and would otherwise loop forever.
+     * The maximum number of read calls after the end of the stream has been reached. A caller that exceeds this limit
+     * is assumed to be ignoring the end of the stream, and would otherwise loop forever.
      */
     private static final int ENDS_MAX = 10_000;
 

@@ -36,8 +36,8 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
 
     /**
      * Checks and restores a snapshot, and then promotes it. Promotion turns an unverified snapshot, which may still be
-     * discarded, into a regular snapshot. This is necessary because the log may lack the slots that the snapshot
-     * covers.
+     * discarded, into a regular snapshot. The snapshot must not be discarded, because the log may lack the slots that
+     * it covers.
      *
      * @throws StorageException if the snapshot is missing, corrupt or invalid; nothing was changed
      * @throws IllegalStateException if this node does not support the snapshot's levels, in which case nothing was
@@ -180,8 +180,8 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
     }
 
     /**
-     * Verifies the newest promoted snapshot from end to end. Another snapshot may be deleted in favor of the newest
-     * snapshot only after this check.
+     * Verifies the newest promoted snapshot from end to end. This check must pass before any other snapshot is deleted
+     * in favor of the newest.
      *
      * @return the snapshot's slot; 0 if there is no promoted snapshot, or if the snapshot cannot be read completely
      */

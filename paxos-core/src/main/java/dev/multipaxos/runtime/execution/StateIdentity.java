@@ -70,8 +70,8 @@ public final class StateIdentity {
         if (binding == null) {
             instanceId = entries.isEmpty() ? InstanceId.PENDING : InstanceId.UNKNOWN;
         } else if (binding.instanceId() == InstanceId.PENDING && binding.slot() != slot) {
-            // an earlier version has applied more slots; they may have opened the first session, which determines the
-            // id
+            // an earlier library version has applied further slots; one of those slots may have opened the first
+            // session, which determines the instance id
             instanceId = InstanceId.UNKNOWN;
         } else {
             instanceId = binding.instanceId();

@@ -44,8 +44,8 @@ final class AdminService implements AdminHandler {
      */
     private static final int SLOTS_MAX = 8_192;
     /**
-     * In one response to a request for the log, the values may use at most the maximum frame size divided by this
-     * number. The same limit applies separately to the headers of the values.
+     * The maximum frame size is divided by this number to get the byte limit for one response to a request for the log.
+     * The limit applies once to the values, and once to their headers.
      */
     private static final int SHARE = 4;
 

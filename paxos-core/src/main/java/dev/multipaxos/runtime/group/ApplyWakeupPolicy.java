@@ -49,8 +49,8 @@ final class ApplyWakeupPolicy {
     }
 
     /**
-     * Returns whether the loop may be waiting for capacity. Executing slots frees memory, space in the ring, and room
-     * for more pending commands in the session.
+     * Returns whether the loop may be waiting for capacity. The execution of slots frees up memory and space in the
+     * ring, and allows the session to have more pending commands.
      */
     private boolean mayWaitForCapacity() {
         return parts.proposals().hasUnsent()

@@ -177,8 +177,8 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     }
 
     /**
-     * Handles a peer's refusal of this node. Stops the node if the refusal is sufficient evidence that the node's data
-     * directory must not be used.
+     * Called when a peer has refused this node. Stops the node if the refusal is sufficient evidence that the node's
+     * data directory must not be used.
      */
     @Override
     public void onExcluded(Hello.Refusal refusal) {
@@ -189,8 +189,9 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
         if (refused.reason() != StorageRefused.Reason.OLD_COPY) {
             throw refused;
         }
-        // Record the refusal durably. Peers detect a stale copy of a data directory because it holds too little data.
-        // The directory grows with each start, so without this record the peers would eventually accept the stale copy.
+        // Record the refusal durably. Peers recognize a stale copy of a data directory by the fact that it holds too
+        // little data. The directory grows with each start, so without this record the peers would eventually accept
+        // the stale copy.
         parts.storage().refuse(refused);
     }
 

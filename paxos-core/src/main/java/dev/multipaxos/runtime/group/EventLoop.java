@@ -244,9 +244,9 @@ public final class EventLoop implements Job {
     private boolean deliverEvents(boolean hasLeases) {
         clock.begin();
         mailbox.clearPoke();
-        // Read the executed slot before draining the mailbox. The thread that restores a snapshot sends Installed
-        // before it publishes the snapshot's slot, so the protocol always learns of the snapshot before it learns that
-        // the snapshot's slots are executed.
+        // Read the executed slot before draining the mailbox. After a snapshot is restored, the restoring thread first
+        // sends the Installed event and then publishes the snapshot's slot. The protocol therefore always learns of the
+        // snapshot before it learns that the snapshot's slots are executed.
         long executed = parts.apply().executedUpTo();
         List<LoopEvent<? super EventDispatcher>> arrived = mailbox.drain();
         if (hasLeases) {
@@ -308,7 +308,7 @@ public final class EventLoop implements Job {
     /**
      * Returns whether a read may ask a quorum of members instead of the leader. This node must already be allowed to
      * vote, because until then it cannot vouch for acknowledged writes. All connected members must also support the
-     * request, which earlier versions do not.
+     * request. Earlier library versions do not support it.
      */
     private boolean mayAskMembers() {
         return mayRunProtocol()

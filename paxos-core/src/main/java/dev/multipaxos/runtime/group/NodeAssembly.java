@@ -213,8 +213,8 @@ public final class NodeAssembly {
     }
 
     /**
-     * Builds the address book. An address that a member announced overrides an address in the join configuration, and
-     * both override an address in the bootstrap configuration.
+     * Builds the address book. If a member has announced an address, that address is used. Otherwise the join
+     * configuration takes precedence over the bootstrap configuration.
      */
     private AddressBook addresses(RecoveredState recoveredState, Register members) {
         AddressBook book = new AddressBook(identity.contact(), settings.transport(), members);
@@ -424,7 +424,7 @@ public final class NodeAssembly {
                 gate::connected);
     }
 
-    /** Keeps this node out of elections until all leases that a previous run may have granted have expired. */
+    /** Keeps this node out of elections while a lease from a previous run may still be valid. */
     private void awaitLeases(long nanos) {
         if (nanos > 0) {
             LOG.info(

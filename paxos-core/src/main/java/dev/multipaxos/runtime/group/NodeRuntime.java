@@ -73,8 +73,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A running node, which accepts calls and manages its own shutdown. Either a failure or {@link #close} causes the
- * shutdown, which happens once and in a fixed order. First, new calls are rejected, the event loop ends, all pending
- * calls fail and the transport is closed. Then the journal and the state machine finish their current work. Finally,
+ * shutdown, which happens once and in a fixed order. First, the node rejects new calls, ends the event loop, fails all
+ * pending calls and closes the transport. Then the journal and the state machine finish their current work. Finally,
  * {@link #close} closes the storage. Thread-safe.
  *
  * @param <C> the command type

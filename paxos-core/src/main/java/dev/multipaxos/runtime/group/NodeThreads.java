@@ -177,9 +177,9 @@ public final class NodeThreads {
     }
 
     /**
-     * Returns whether the wait for a thread may time out. Normally this applies only to a thread that is running
-     * application code. While the process exits, it applies to every thread, and the next start recovers unfinished
-     * work as it would after a crash.
+     * Returns whether the wait for a thread may time out. Normally the timeout applies only to a thread that is running
+     * application code. While the process is exiting, the timeout applies to every thread. The next start then recovers
+     * unfinished work as it would after a crash.
      */
     private static boolean mayBeAbandoned(Thread thread) {
         boolean disk = thread instanceof NodeThread job && !job.runsApplicationCode();

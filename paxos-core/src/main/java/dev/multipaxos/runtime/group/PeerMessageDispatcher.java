@@ -163,8 +163,9 @@ final class PeerMessageDispatcher implements PeerFrames {
 
     /**
      * Returns whether this node responds to protocol messages. Once a new node responds, it can become a member and
-     * replace a healthy member. A new node therefore does not respond until its disk has free space and its seeds (the
-     * addresses through which it joins) have confirmed that it is in the right cluster.
+     * replace a healthy member. A new node therefore responds only if two conditions hold. Its disk must have free
+     * space, and its seeds (the addresses through which it joins) must have confirmed that the node is in the right
+     * cluster.
      */
     private boolean takesPart() {
         return (!admissionControl.isDiskFull() && !seeds.isPending())

@@ -25,8 +25,8 @@ final class StatusSurvey {
     private final Bytes hello;
 
     /**
-     * Creates the survey. The handshake in {@code hello} identifies the cluster. If a member's address now belongs to a
-     * node of another cluster, that node therefore refuses the request.
+     * Creates the survey. The handshake in {@code hello} identifies the cluster, so a node of another cluster refuses
+     * the request. This matters if such a node has taken over a member's address.
      */
     StatusSurvey(Transport transport, Bytes hello) {
         this.transport = transport;

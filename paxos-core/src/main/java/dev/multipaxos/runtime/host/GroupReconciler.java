@@ -125,8 +125,7 @@ final class GroupReconciler {
             if (host.journal().has(own.number())) {
                 throw new IllegalStateException(missing);
             }
-            // The group was placed here before the catalog learned which types this host supports since its latest
-            // start.
+            // When the catalog placed the group here, it did not yet know which types this host was last started with.
             LOG.atLevel(host.herald().level(Level.WARN))
                     .log("{}, or move the group. The group is not running on this host", missing);
             return;
@@ -169,8 +168,9 @@ final class GroupReconciler {
     }
 
     /**
-     * Called when the local catalog has executed a command that this host proposed after its latest start. The catalog
-     * has then also executed every command that the host acted on before that start.
+     * Called when the local catalog is known to be up to date, because it has executed a command that this host
+     * proposed after its latest start. The local catalog has then also executed every command that the host acted on
+     * before that start.
      */
     void onCurrent() {
         follow();

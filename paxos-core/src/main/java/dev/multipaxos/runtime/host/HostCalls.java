@@ -104,8 +104,9 @@ public final class HostCalls {
     }
 
     /**
-     * Checks that a replica can safely be rebuilt, which is requested by moving it to the same host. The host deletes
-     * its replica before rebuilding it. The deletion would destroy the group unless the other replicas form a majority.
+     * Checks that a replica can safely be rebuilt. A caller requests a rebuild by moving the replica to the host that
+     * already holds it. The host deletes its replica before rebuilding it. The deletion would destroy the group unless
+     * the other replicas form a majority.
      */
     private void checkRenewal(String name, int from, int to) {
         GroupEntry entry = catalog.group(name);
@@ -152,7 +153,10 @@ public final class HostCalls {
                                 + ": to move, a group needs its new host and a majority of its current hosts")));
     }
 
-    /** A host that retires itself may learn of its removal from its peers before it reads the removal in the log. */
+    /**
+     * If a host retires itself, its peers may notify it that it has been removed before it finds the removal in the
+     * log.
+     */
     private boolean isGone(int id) {
         StopReason why = loop.stopReason();
         return host.catalogNode().replica().register().isRemoved(id)
@@ -235,8 +239,8 @@ public final class HostCalls {
     }
 
     /**
-     * Waits for a group to open. The waiting calls may use no more of the host's budget for pending calls than the
-     * calls of a running group may use.
+     * Waits for a group to open. The number of calls that wait for one group has the same limit as the number of
+     * pending calls of a running group.
      */
     private CompletableFuture<Boolean> awaitInTurn(String name, BooleanSupplier isDecided, long deadlineNanos) {
         int most = HostedGroup.callsMax(host.limits());

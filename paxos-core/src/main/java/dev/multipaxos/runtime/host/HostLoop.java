@@ -181,8 +181,8 @@ final class HostLoop implements Job, Hosting.Context {
     }
 
     /**
-     * Handles the elapsed ticks. Their number is capped, so that a host that was itself paused does not consider its
-     * peers timed out before it has read their messages.
+     * Handles the elapsed ticks. The number of ticks is capped. Otherwise, after a pause, this host could conclude that
+     * its peers have timed out before it has read their messages.
      */
     private void tick(long due) {
         peers.pass((int) Math.min(due, parts.timing().heartbeatTicks()));
@@ -271,8 +271,8 @@ final class HostLoop implements Job, Hosting.Context {
     }
 
     /**
-     * A group whose own state machine keeps up is not throttled because the state machines of other groups are slow or
-     * hung.
+     * If a group's own state machine keeps up, slow or hung state machines of other groups do not cause that group to
+     * be throttled.
      */
     @Override
     public boolean isBehind(long ownApplyBytes) {

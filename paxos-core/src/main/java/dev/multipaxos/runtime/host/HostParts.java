@@ -17,7 +17,7 @@ import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 
 /**
  * The components shared within a host. {@code limits} holds the host's configured limits. If the host has joined a
- * cluster with larger limits, it holds the cluster's limits instead.
+ * cluster with larger limits, {@code limits} holds the cluster's limits instead.
  */
 record HostParts(
         HostSettings settings,

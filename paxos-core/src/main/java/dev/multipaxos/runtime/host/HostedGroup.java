@@ -26,8 +26,8 @@ import org.slf4j.event.Level;
 
 /**
  * A group's replica on this host, also called a placement. An instance is created when the catalog (the replicated list
- * of groups) assigns the replica to this host. The instance then waits until it may open, opens, runs and finally
- * stops. Owned by the host's event loop, except where stated otherwise.
+ * of groups) assigns the replica to this host. The instance first waits until it is allowed to open. It then opens,
+ * runs and finally stops. Owned by the host's event loop, except where stated otherwise.
  *
  * @param <S> the state machine type
  * @param <C> the command type
@@ -348,7 +348,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
     }
 
-    /** Transfers leadership to the member on another host, if this member leads. */
+    /** If this member is the leader, transfers leadership to the group's member on another host. */
     void handOver(Placement to) {
         Running run = running;
         if (run != null) {

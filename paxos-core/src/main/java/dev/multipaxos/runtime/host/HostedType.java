@@ -52,9 +52,9 @@ import org.jspecify.annotations.Nullable;
 final class HostedType<S extends StateMachine<C, R>, C, R> {
 
     /**
-     * The maximum number of slots in flight for each group. This value must never change. It has two costs: moving a
-     * replica fills this many slots with no-ops, and even an idle group keeps an in-memory buffer (the ring) of four
-     * times this many slots.
+     * The maximum number of slots in flight for each group. This constant must never change. Its size has two costs.
+     * First, this many slots are filled with no-ops whenever a replica moves. Second, even an idle group keeps an
+     * in-memory buffer (the ring) with four times as many slots.
      */
     private static final int ALPHA = 32;
 
@@ -212,8 +212,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
 
     /**
      * Verifies a snapshot by restoring it into a new state machine. The check is skipped once enough snapshots have
-     * shown that {@code restore} reads the output of {@code writeTo}. It is also skipped for a state machine with its
-     * own store, because such a state machine recovers from its store and needs no snapshot on this host.
+     * passed it, which shows that {@code restore} can read the output of {@code writeTo}. The check is also skipped for
+     * a state machine with its own store, because such a state machine recovers from its store and needs no snapshot on
+     * this host.
      *
      * @throws StorageException if the snapshot cannot be restored
      */

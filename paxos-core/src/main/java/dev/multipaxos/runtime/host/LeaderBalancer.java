@@ -29,15 +29,15 @@ final class LeaderBalancer {
     private static final int STEADY_ELECTIONS = 8;
 
     /**
-     * The number of election timeouts for which a leader stays in office before a transfer, unless another host is the
-     * group's preferred leader.
+     * The number of election timeouts for which a leader must have led before its leadership is transferred. If the
+     * group has a preferred host, one election timeout is enough.
      */
     private static final int STAY_ELECTIONS = 40;
 
     /**
      * The number of consecutive checks that must find an imbalance before leadership is transferred. The load that
-     * peers report is up to a second old. If the load rises on all hosts at the same time, it therefore looks uneven at
-     * first.
+     * peers report is up to a second old. Therefore, if the load rises on all hosts at the same time, it appears uneven
+     * at first.
      */
     private static final int UNEVEN_CHECKS = 3;
 

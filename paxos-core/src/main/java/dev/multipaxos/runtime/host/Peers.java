@@ -39,7 +39,7 @@ final class Peers {
     private volatile List<Integer> inTouch = List.of();
     private long number;
     private long epoch;
-    private int timeoutGrowth; // Rises when a host that timed out turns out to have been merely slow.
+    private int timeoutGrowth; // Rises whenever a host has timed out, but later proves to have been merely slow.
     private boolean wasAble = true;
 
     Peers(HostParts host) {
@@ -58,8 +58,8 @@ final class Peers {
     }
 
     /**
-     * {@return a counter that increases on every change that can affect whether groups stay quiescent (idle, without
-     * ticks or messages)}
+     * {@return a counter of the changes that can affect whether groups stay quiescent} A quiescent group is idle: it
+     * gets no ticks and sends no messages.
      */
     long epoch() {
         return epoch;

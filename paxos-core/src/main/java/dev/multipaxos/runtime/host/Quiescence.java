@@ -50,8 +50,8 @@ final class Quiescence {
     }
 
     /**
-     * Updates the node's view of which members are reachable, if reachability may have changed. Called each time before
-     * the node processes its input.
+     * Updates the node's view of which members are reachable, if reachability may have changed. Called whenever the
+     * node is about to process its input.
      */
     void meet() {
         if (metEpoch == peers.epoch()) {
@@ -120,8 +120,8 @@ final class Quiescence {
     }
 
     /**
-     * {@return whether the replica can go without ticks} This is the case if ticks would have no effect until a message
-     * arrives, a claim arrives, or a host's state changes.
+     * {@return whether the replica can go without ticks} This is the case if ticks currently have no effect, and only a
+     * message, a claim or a change in a host's state can alter that.
      */
     boolean mayRest() {
         Claim heard = highestClaim(true);
@@ -191,7 +191,8 @@ final class Quiescence {
     }
 
     /**
-     * {@return whether the reachable members form a quorum, not counting members that can reach host {@code without}}
+     * {@return whether the reachable members form a quorum} A member is not counted if it can reach the host whose id
+     * is passed as {@code without}.
      */
     private boolean hasQuorum(int without) {
         Configuration members = replica.register().members();

@@ -44,8 +44,8 @@ final class TickScheduler {
     private static final int TICKED_IN_A_MILLISECOND = 20;
 
     /**
-     * Visits are skipped while a group keeps choosing values. If the group does not become calm, at most this many
-     * consecutive visits are skipped.
+     * The maximum number of consecutive visits that are skipped for a group that is not calm. Visits are skipped while
+     * a group keeps choosing values.
      */
     private static final int BUSY_VISITS = 8;
 

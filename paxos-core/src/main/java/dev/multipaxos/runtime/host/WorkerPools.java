@@ -32,8 +32,8 @@ record WorkerPools(
 
     /**
      * Creates the pools. If no state machine has its own store, an apply thread can access the data directory only
-     * while it opens a group or restores a snapshot. A thread that hangs anywhere else therefore does not keep the data
-     * directory from being released.
+     * while it opens a group or restores a snapshot. The data directory can therefore be released even if an apply
+     * thread hangs in any other code.
      */
     WorkerPools(boolean hasStores) {
         this(

@@ -53,7 +53,7 @@ public final class JournalJob implements Job, Driver.Journal {
         void handOver();
 
         /**
-         * Reports that the records that the loop wrote itself have become durable.
+         * Reports that records have become durable after the loop itself has written them.
          *
          * @param ticket how many records are durable
          */
@@ -205,9 +205,9 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /**
-     * Records in the storage why the other members permanently refuse this data directory, so that the node does not
-     * try again at later starts. {@link JournalEvents#onRefusalKept} is called afterwards. If the storage cannot record
-     * the reason, the members simply refuse the directory again.
+     * Records in the storage why the other members permanently refuse this data directory. The record keeps the node
+     * from trying to use the directory again at later starts. {@link JournalEvents#onRefusalKept} is called afterwards.
+     * If the storage cannot record the reason, the members simply refuse the directory again.
      */
     public void refuse(StorageRefused refused) {
         addSlowTask(() -> writer.refuse(refused));

@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Journal state that belongs to no slot, and must therefore be appended again before the segments that contain it are
- * deleted. This state consists of the promise, the recorded end of the chosen prefix, the slot of the last installed
- * snapshot, the recorded storage ids of the peers, the confirmation of this node's storage id by the other initial
- * members, and the maximum duration of granted leases. Owned by the thread that reads or writes the journal.
+ * deleted. This state consists of the promise, the recorded end of the chosen prefix (the slot up to which all slots
+ * are chosen), the slot of the last installed snapshot, the recorded storage ids of the peers, the other initial
+ * members' confirmation of this node's storage id, and the maximum duration of granted leases. Owned by the thread that
+ * reads or writes the journal.
  */
 public final class JournalMetadata {
 

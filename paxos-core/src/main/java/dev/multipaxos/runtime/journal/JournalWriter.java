@@ -69,7 +69,7 @@ public final class JournalWriter {
     private boolean syncRequested; // a sync was requested
     private boolean unsynced;
     private final List<RuntimeRecord> notes = new ArrayList<>(); // appended, not durable yet
-    private @Nullable Trim trim; // pending until the records that were appended again for it are durable
+    private @Nullable Trim trim; // waits until the new copy of the state that belongs to no slot is durable
     private long restatedFrom;
     private long
             // below this position the journal uses old encryption keys, and Retention.keepBytes does not apply
@@ -122,7 +122,7 @@ public final class JournalWriter {
 
     /**
      * {@return the slot up to which the durable journal records all slots as chosen} After a restart, the node recovers
-     * at least the slots up to this slot. Any thread may call this.
+     * the log at least up to this slot. Any thread may call this.
      */
     public long vouchedUpTo() {
         return vouchedUpTo;
@@ -181,9 +181,9 @@ public final class JournalWriter {
     }
 
     /**
-     * Appends a new copy of the state that belongs to no slot, because the earlier records of that state may lie in the
-     * part that is deleted. The journal is truncated after the next sync has made the copy durable. The new records lie
-     * above {@code restatedFrom}, as do all records that were appended but are not durable yet.
+     * Appends a new copy of the state that belongs to no slot, because the truncation may delete the earlier records of
+     * that state. The journal is truncated after the next sync has made the copy durable. The new records lie above
+     * {@code restatedFrom}, as do all records that were appended but are not durable yet.
      */
     void trim(long upTo, long keepBytes, long below) throws StorageException {
         if (trim == null) {

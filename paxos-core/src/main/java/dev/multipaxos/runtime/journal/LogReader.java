@@ -154,7 +154,7 @@ public final class LogReader implements Job {
     }
 
     /**
-     * Stops serving the slots covered by an installed snapshot, because the journal may hold votes in those slots for
+     * Stops serving the slots covered by an installed snapshot, because in those slots the journal may hold votes for
      * values that were never chosen. Must be called before any of these slots is requested. Any thread.
      */
     public void installed(long slot) {

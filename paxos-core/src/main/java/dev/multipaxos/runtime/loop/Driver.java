@@ -62,8 +62,8 @@ public final class Driver {
     }
 
     /**
-     * The maximum number of messages that wait for the disk. Until a sync completes, each turn adds a few waiting
-     * messages.
+     * The maximum number of messages that wait for the disk. While a sync is in progress, each turn adds a few messages
+     * to the queue.
      */
     private static final int PARKED_MAX = 16_384;
 

@@ -26,8 +26,8 @@ public interface Job {
 
     /**
      * {@return whether the code that the thread is running may still access the node's storage, or a state machine's
-     * own store} If that code committed to the store after a restarted node had opened the store, the same slots would
-     * be applied twice.
+     * own store} Such access is dangerous once a restarted node has opened the store: if the old thread then committed
+     * to the store, the same slots would be applied twice.
      *
      * @param thread the thread that runs this job
      */

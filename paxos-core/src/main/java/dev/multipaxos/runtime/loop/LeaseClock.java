@@ -38,9 +38,9 @@ public final class LeaseClock {
     }
 
     /**
-     * Returns the record of the maximum lease duration, which must be durable before this node grants a lease. Each
-     * record is returned only once. A new record replaces the previous record, so the new record is not due until the
-     * leases of earlier runs have expired.
+     * Returns the journal record that holds the maximum lease duration. The record must be durable before this node
+     * grants a lease. Each record is returned only once. A new record replaces the previous record, so the new record
+     * is not due until the leases of earlier runs have expired.
      *
      * @return the record; null if none is due
      */

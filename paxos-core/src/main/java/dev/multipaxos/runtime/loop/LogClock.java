@@ -39,8 +39,8 @@ public final class LogClock {
     private static final long PACE_MILLIS = 200;
 
     /**
-     * The interval between corrections of this clock. A correction adds at most 1% of the interval, or subtracts at
-     * most 10%.
+     * The interval between corrections of this clock. A correction moves the clock forward by at most 1% of the
+     * interval, or back by at most 10%.
      */
     private static final long CORRECT_MILLIS = 100;
 
@@ -74,7 +74,7 @@ public final class LogClock {
     private long stamped; // the last stamp
     private long stampedAt; // the monotonic time at which the last batch was timestamped
     private long lastLeaderMillis; // the last log time that came from another leader
-    // the monotonic time at which the timestamps of other leaders began to lag far behind this clock
+    // the monotonic time since which this clock has been far ahead of the timestamps of other leaders
     private long aheadSince = NEVER;
     private long aheadSinceLogMillis; // the log time at that moment
     private long renewed = NEVER; // the monotonic time at which the last renewal began
@@ -83,8 +83,8 @@ public final class LogClock {
     private long pauses;
 
     /**
-     * Creates a clock that starts at the wall-clock time, because only the wall clock shows how long the log has had no
-     * leader.
+     * Creates the clock. It starts at the wall-clock time, because only the wall clock shows how long the cluster has
+     * been without a leader.
      *
      * @param wallMillis milliseconds since 1970
      * @param monotonicMillis milliseconds since an arbitrary origin
@@ -197,7 +197,7 @@ public final class LogClock {
         return isReadRarely && Math.abs((log - aheadSinceLogMillis) - (readAt - aheadSince)) > NEAR_MILLIS / 2;
     }
 
-    /** Updates this clock while this node leads, given the end of the chosen prefix. */
+    /** Updates this clock while this node is the leader. All slots up to {@code chosenUpTo} are chosen. */
     public void lead(long chosenUpTo) {
         long log = Math.max(stamped, logMillis.getAsLong());
         time = Math.max(time, wall < log ? log : log - NEAR_MILLIS);
@@ -225,7 +225,7 @@ public final class LogClock {
         return pauses;
     }
 
-    /** {@return the stamp that a batch would get now} */
+    /** {@return the timestamp that a batch would get now} */
     long now() {
         return Math.max(time, Math.min(wall, time + NEAR_MILLIS));
     }
@@ -237,9 +237,9 @@ public final class LogClock {
     }
 
     /**
-     * {@return the stamp for a batch that renews all sessions} When the wall clock is set for the first time, this
-     * timestamp jumps to the wall-clock time, however far ahead that is. The timestamps of later batches jump only
-     * after the renewing batch has been executed, because the renewing batch may never be chosen.
+     * {@return the timestamp for a batch that renews all sessions} If the wall clock was wrong at startup and has now
+     * been set, this timestamp jumps to the wall-clock time, however far ahead that is. The timestamps of later batches
+     * jump only after the renewing batch has been executed, because the renewing batch may never be chosen.
      */
     public long stampOfAll() {
         return unset ? Math.max(time, wall) : stamp();

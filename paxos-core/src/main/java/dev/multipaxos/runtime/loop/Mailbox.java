@@ -13,8 +13,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loop's input queue. Many threads add events, and the loop drains them in one batch. Two lists are swapped,
- * so each turn (iteration) of the loop acquires the lock only once, regardless of the number of events.
+ * The event loop's input queue. Many threads add events, and the loop drains them in one batch. Draining swaps the
+ * filled list for an empty list, so each turn (iteration) of the loop acquires the lock only once, regardless of the
+ * number of events.
  * <p>The total size of the queued network frames is limited. Frames that exceed the limit are dropped, because losing a
  * frame only causes a delay. Drained frames count against the limit until the next turn begins. Each {@link Part} has
  * its own limit, so that no other traffic crowds out messages between members. An eighth of each limit is reserved for
@@ -214,7 +215,10 @@ public final class Mailbox<L> {
         alarm = how;
     }
 
-    /** Clears the poke flag. The caller then reads the published state and drains the mailbox. Loop only. */
+    /**
+     * Clears the flag that {@link #poke} sets. The caller then reads the published state and drains the mailbox. Loop
+     * only.
+     */
     public void clearPoke() {
         poked = false;
     }

@@ -4,9 +4,9 @@ import dev.multipaxos.core.Replica;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects outages, which are periods in which this leader could not get a client's keep-alive chosen. The time before
- * the leader was elected counts as an outage, and so does a pause of its process. A period longer than {@link
- * LogClock#NEAR_MILLIS} also counts if, during that period, the leader refused proposals or none of its proposals was
+ * Detects outages. An outage is a period in which a client's keep-alive could not have been chosen through this leader.
+ * The time before the leader was elected counts as an outage, and so does a pause of its process. It also counts as an
+ * outage if, for longer than {@link LogClock#NEAR_MILLIS}, the leader refused proposals or none of its proposals was
  * chosen. Owned by the event loop.
  */
 final class OutageDetector {
@@ -35,8 +35,8 @@ final class OutageDetector {
     }
 
     /**
-     * Records the state of the pipeline. Also call this method after proposing, because the event loop of a group on a
-     * host may not run again.
+     * Records the progress of the leader's proposals. Also call this method directly after proposing, because on a host
+     * a group's event loop might not run another iteration.
      */
     void track(Replica leader, long nowNanos) {
         if (!waiting || leader.chosenUpTo() != chosenUpTo) {

@@ -21,8 +21,7 @@ import org.slf4j.Logger;
  * <ol>
  *   <li>waits until all earlier slots are executed, so that it knows every session;
  *   <li>proposes a keep-alive for each session, stamped with the time at which the outage ended;
- *   <li>waits until these keep-alives are chosen, because otherwise a later batch could be chosen although the
- *       keep-alives are not.
+ *   <li>waits until these keep-alives are chosen, because otherwise a later batch could be chosen without them.
  * </ol>
  *
  * <p>This class adds only ordinary keep-alives to the log, and every version of the library executes them in the same
@@ -35,8 +34,8 @@ public final class SessionGrace {
     private static final long SAFE_AGE_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2;
 
     /**
-     * The maximum number of rounds, which limits how long commands wait if the keep-alives need several batches. Each
-     * round renews all sessions and advances log time by up to one session timeout.
+     * The maximum number of renewal rounds. It limits how long commands wait if the keep-alives do not fit in one
+     * batch. Each round renews all sessions and advances log time by up to one session timeout.
      */
     private static final int ROUNDS_MAX = 240;
 
@@ -48,7 +47,7 @@ public final class SessionGrace {
         long logTimeMillis();
 
         /**
-         * {@return the log time of the last use of the session that has been idle longest; {@link Long#MAX_VALUE} if
+         * {@return the log time at which the least recently used session was last used; {@link Long#MAX_VALUE} if
          * there are no sessions}
          */
         long oldestUseMillis();
@@ -124,7 +123,7 @@ public final class SessionGrace {
         outages.blocked(true, nowNanos);
     }
 
-    /** Records the state of the pipeline after the leader has proposed. */
+    /** Records the progress of the leader's proposals. Called after the leader has proposed. */
     public void proposed(Replica leader, long nowNanos) {
         outages.track(leader, nowNanos);
     }
@@ -154,8 +153,8 @@ public final class SessionGrace {
     }
 
     /**
-     * {@return whether a batch that cannot wait for a renewal may use the current time} If not, the batch must use
-     * {@link #heldStampMillis}.
+     * {@return whether an urgent batch may be stamped with the current time} An urgent batch is a batch that cannot
+     * wait for a renewal. If the result is false, the batch must use {@link #heldStampMillis}.
      */
     public boolean permitsCurrentTime(Replica leader, long nowNanos) {
         checkForOutage(leader, nowNanos);
@@ -286,8 +285,8 @@ public final class SessionGrace {
 
     /**
      * Ends a renewal. If the renewal itself was delayed by more than a tolerance, it is repeated. The tolerance grows
-     * with each repetition, so that a cluster that needs more than five seconds for every slot still proposes its
-     * commands.
+     * with each repetition. Otherwise, if every slot took more than five seconds, the leader would keep repeating the
+     * renewal and never propose commands.
      */
     private void finish(Rounds done) {
         if (renewedMillis != NONE) {

@@ -37,9 +37,9 @@ public final class SessionRefresh {
     }
 
     /**
-     * Requests the list of sessions, unless a renewal is in progress. How far log time may advance after the renewal is
-     * measured from the log time of this request. If the log time is stale, a batch that updates the log time is
-     * therefore proposed first.
+     * Requests the list of sessions, unless a renewal is in progress. After the renewal, log time may advance only a
+     * limited distance beyond the log time of this request. If the current log time is stale, this method therefore
+     * first requests a batch that updates it.
      *
      * @param sinceMillis the earliest log time that is not stale
      */
@@ -84,8 +84,8 @@ public final class SessionRefresh {
     }
 
     /**
-     * {@return whether the next batch of this size refreshes every open session} If so, no session expires in that
-     * batch, whatever its timestamp.
+     * {@return whether the next batch can renew every open session without exceeding the given size} If so, no session
+     * expires in that batch, whatever its timestamp.
      */
     public boolean isWhole(int bytesMax) {
         return all && left.size() <= bytesMax / Commands.OVERHEAD_BYTES;
@@ -115,8 +115,8 @@ public final class SessionRefresh {
      * Ends the renewal once all its batches are chosen. Until then, another leader could replace these batches with
      * no-ops and still get later slots chosen.
      *
-     * @param chosenUpTo the end of the chosen prefix
-     * @return a log time such that every open session was used at that time or later; {@link #NONE} if no renewal has
+     * @param chosenUpTo the slot up to which all slots are chosen
+     * @return a lower bound on the log time at which any open session was last used; {@link #NONE} if no renewal has
      *     ended
      */
     long finish(long chosenUpTo) {

@@ -381,8 +381,8 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     /**
-     * Returns a node's storage id. The id that the handshake has recorded (pinned) for the node is not used, because
-     * that id may belong to a duplicate node that was never confirmed.
+     * Returns a node's storage id. This method does not use the id that was recorded (pinned) during the handshake,
+     * because that id may belong to a duplicate node that was never confirmed.
      */
     private long storage(Register register, int node) {
         long named = register.members().storage(node);
@@ -391,8 +391,8 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     /**
-     * {@return why a change waits for a node} If the local node refused the other node's handshake, only the local node
-     * knows the details.
+     * {@return why a change is waiting for the given node} If the local node refused the other node's handshake, only
+     * the local node knows the details.
      */
     private String reason(int node, long slots) {
         String lack = parts.handshake().lack(node);

@@ -17,9 +17,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * While some members are unreachable, asks the node's configured addresses where the members are now. This is necessary
- * because all members may have moved since this node last ran. After a failed request, the next address is tried
- * immediately. Owned by the event loop.
+ * Looks for members that are unreachable. This class contacts the addresses in the node's configuration, and asks for
+ * the members' current addresses. This is necessary because all members may have moved since this node last ran. After
+ * a failed request, the next address is tried immediately. Owned by the event loop.
  */
 public final class SeedSearch {
 
@@ -52,7 +52,10 @@ public final class SeedSearch {
         this.askedNanos = nowNanos - REQUEST_INTERVAL_NANOS; // the first request is due immediately
     }
 
-    /** {@return the configured addresses of initial members that were at another address when this node last ran} */
+    /**
+     * {@return the configured addresses of the other initial members, except for the addresses that this node already
+     * knew when it last ran}
+     */
     private static List<String> outdatedAddresses(NodeSettings<?, ?> settings, List<Contact> contacts) {
         Set<String> known = contacts.stream()
                 .map(contact -> Address.plain(contact.address()))

@@ -205,8 +205,8 @@ public final class HostedNode<C, R> {
     }
 
     /**
-     * {@return whether a frame from another host is accepted} Called on the catalog's node, which records how far the
-     * sending host's journal has advanced.
+     * {@return whether a frame from another host is accepted} Called on the catalog's node. That node also records how
+     * far the journal of the sending host has advanced.
      */
     public boolean admits(Envelope envelope) {
         if (parts.handshake().problem(envelope.from(), envelope) != null) {

@@ -144,7 +144,8 @@ public final class NodeStart {
             node.run(); // the last step, so that an earlier failure leaves only storage and transport to close
         } catch (Throwable failure) {
             release(failure, node::close);
-            if (node.status().port() != 0) { // otherwise the transport was not started, or another node started it
+            // port 0 means that the transport was not started, or that another node started it
+            if (node.status().port() != 0) {
                 release(failure, settings.transport()::close);
             }
             throw failure;

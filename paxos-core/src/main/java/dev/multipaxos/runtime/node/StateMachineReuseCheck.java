@@ -11,10 +11,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects the reuse of a state machine instance within this process. A start replays the journal, so an instance that
- * an earlier start has used would apply commands twice. A state machine with its own store reports the last slot that
- * it has applied, so it can be reused. Such a state machine is rejected only while a running node uses it. Instances
- * are referenced weakly. Thread-safe.
+ * Rejects the reuse of a state machine instance within this process. Starting a node replays the journal, so a reused
+ * instance would apply commands twice. A state machine with its own store reports the last slot that it has applied, so
+ * it can be reused. Such a state machine is rejected only while a running node uses it. Instances are referenced
+ * weakly. Thread-safe.
  */
 final class StateMachineReuseCheck {
 

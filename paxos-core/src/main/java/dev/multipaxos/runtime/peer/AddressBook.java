@@ -27,7 +27,7 @@ public final class AddressBook {
     private final Map<Integer, String> connectedAddresses = new HashMap<>();
     private Register register;
     private boolean begun;
-    private boolean moved; // Whether a member's new address has yet to be persisted.
+    private boolean moved; // Whether a member has a new address that is not persisted yet.
     private volatile Map<Integer, String> members = Map.of();
 
     /**

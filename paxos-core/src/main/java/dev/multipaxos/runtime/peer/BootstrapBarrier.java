@@ -127,9 +127,9 @@ public final class BootstrapBarrier {
      * Decides whether the node must stop after a peer has permanently refused its data directory. If the peer reports
      * that the directory is an old copy, the node always stops, because the peer has observed a later state of the
      * directory. If the peer reports that it knows this node by a different storage id, an initial member stops only if
-     * its own storage id is not confirmed yet. After the confirmation, a majority knows this storage id as the node's
-     * first, so the refusing peer must have met a duplicate process. A node that is not an initial member always stops
-     * on such a report, because the report is then based on the log.
+     * its own storage id is not confirmed yet. After the confirmation, a majority has recorded this id as the node's
+     * first storage id, so the other id must have come from a duplicate process. A node that is not an initial member
+     * always stops if a peer reports a different storage id, because the peer has then read that id in the log.
      *
      * @param refusal the peer's refusal, which refers to this storage
      * @return the exception that stops the node; null if the node continues

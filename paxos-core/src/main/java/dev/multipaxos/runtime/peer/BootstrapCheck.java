@@ -194,8 +194,8 @@ public record BootstrapCheck(
 
     /**
      * Chooses the corrected founding record for a node that has never voted. Earlier versions stored addresses as they
-     * were given, without normalizing them. If this node has connected to peers whose founding record has that
-     * unnormalized spelling, this node keeps the spelling. Those peers may have voted, in which case they cannot change
+     * were given, without normalizing them. This node keeps that unnormalized spelling if it has connected to peers
+     * that use the spelling in their founding record. Those peers may have voted, in which case they cannot change
      * their founding record.
      *
      * @param met the peers that are recorded in this node's journal, each with its cluster id

@@ -42,8 +42,7 @@ public final class FeatureLevelUpgrade {
      *
      * @param identity this node and its supported levels
      * @param batchBytes the size at which this node stops adding commands to a batch
-     * @param frameOverheadBytes the maximum number of bytes that members put into a frame in addition to the largest
-     *     value
+     * @param frameOverheadBytes the maximum number of bytes that a member's frame contains besides the largest value
      * @param agreed the levels recorded in the log
      * @param usesEvents whether the state machine needs {@link FeatureLevels#EVENTS}
      * @param handshake provides the levels that the other members announced

@@ -133,7 +133,8 @@ public final class Handshake {
             return null;
         }
         PeerStorageRecord recordToPersist = storage.recordToPersist();
-        // Any peer record shows contact with a peer, which makes the next start set a new RestartPoint.
+        // Any peer record is evidence of contact with a peer. After such contact, the node sets a new RestartPoint at
+        // its next start.
         if (!contactRecorded) {
             contactRecorded = true;
             return recordToPersist == null ? storage.peerStorageRecord() : recordToPersist;
@@ -194,9 +195,9 @@ public final class Handshake {
     }
 
     /**
-     * Checks whether a member has a newly formatted data directory whose founding record differs from this node's
-     * record only in having larger limits. Such a member is treated as having lost its data, rather than as belonging
-     * to another cluster.
+     * Checks whether a member has a newly formatted data directory, with a founding record that equals this node's
+     * record except for larger limits. Such a member is treated as having lost its data, rather than as belonging to
+     * another cluster.
      */
     private boolean isBootstrappedAgain(Hello.Member member) {
         KnownStorage known = storages.get(member.from());

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The identity and observed progress of a peer's storage. The boot count rises each time the peer starts, and the
- * durable position of the peer's journal never decreases. If the peer starts with lower values than this node has
- * observed, the peer has therefore lost data that it acknowledged. Thread-safe.
+ * durable position of the peer's journal never decreases. Therefore, if the peer starts with a lower boot count or
+ * position than this node has observed, the peer has lost data that it acknowledged. Thread-safe.
  */
 final class KnownStorage {
 
@@ -24,7 +24,7 @@ final class KnownStorage {
 
     // The following fields are guarded by this.
     private boolean durable; // Whether the peer's storage id is recorded on this node's disk.
-    private long bootCount; // The boot count of the latest observed run.
+    private long bootCount; // The boot count of the peer's latest run that this node has observed.
     private long lifeId; // The id of that run, or 0 if unknown.
     private long restartToken; // The token of that run's RestartPoint, or 0 if unknown.
     private FeatureLevels levels = FeatureLevels.NONE; // The levels last announced in that run.
@@ -72,8 +72,8 @@ final class KnownStorage {
      * @param id a number unique to the run, or 0; two runs with equal boot counts and different ids reveal a copied
      *     storage
      * @param at the durable position
-     * @param point the state of the peer's storage at its first start after its last contact with another node; null if
-     *     the peer runs an earlier version
+     * @param point the state that the peer's storage had when the peer first restarted after its last contact with
+     *     another node; null if the peer runs an earlier version
      * @return null if the state is plausible, otherwise the observation that contradicts it
      */
     synchronized @Nullable String problem(long life, long id, long at, @Nullable RestartPoint point) {

@@ -38,7 +38,7 @@ public final class Outbox implements Driver.Network {
     @Override
     public void send(int to, Message message) {
         boolean inVain =
-                // On a full disk, the response could not be stored.
+                // If this node's disk is full, the node would be unable to store the response to a catch-up request.
                 message instanceof Message.CatchUpRequest && storage.space().isFull();
         if (inVain || isLagging.test(to)) {
             return;

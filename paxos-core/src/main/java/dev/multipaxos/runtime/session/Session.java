@@ -22,8 +22,8 @@ final class Session {
     int graces;
 
     /**
-     * How long the client was inactive before the renewals that {@link #graces} counts. Only time in which the cluster
-     * was available is included. Not replicated.
+     * How long the client was inactive before the renewals that are counted in {@link #graces}. Only time in which the
+     * cluster was available is included. Not replicated.
      */
     long silentMillis;
 

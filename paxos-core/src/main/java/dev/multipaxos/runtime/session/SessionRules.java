@@ -8,8 +8,8 @@ import dev.multipaxos.Timing;
  * so applications cannot configure them.
  *
  * @param timeoutMillis how long a session lives without a command, in milliseconds of log time
- * @param window how many sequence numbers a session's newest command may be ahead of its oldest pending command; a
- *     power of two
+ * @param window the limit on the distance, in sequence numbers, between a session's oldest pending command and its
+ *     newest command; a power of two
  * @param sessionsMax the maximum number of sessions in a cluster
  * @param answerBytesMax the maximum total size of the cached results of all sessions, counting {@link
  *     Sessions#ANSWER_OVERHEAD_BYTES} for each result

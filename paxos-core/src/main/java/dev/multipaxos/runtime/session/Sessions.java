@@ -48,8 +48,8 @@ public final class Sessions {
     static final int ANSWER_OVERHEAD_BYTES = 64;
 
     /**
-     * This many low bits of a session id distinguish the sessions that were opened in one slot. No batch can open more
-     * sessions than these bits can represent.
+     * The number of low bits in a session id that distinguish the sessions that were opened in the same slot. No batch
+     * can open more sessions than these bits can represent.
      */
     private static final int OPENED_PER_SLOT_BITS = 20;
 
@@ -59,7 +59,7 @@ public final class Sessions {
      */
     private static final long GRACE_BIT = 1L << 62;
 
-    /** The interval between the batches that {@link #nextTickMillis} requests in order to advance log time. */
+    /** The interval between the batches that are proposed to advance log time (see {@link #nextTickMillis}). */
     private static final long TICK_MILLIS = 2_000;
 
     private final long timeoutMillis;
@@ -156,9 +156,9 @@ public final class Sessions {
 
     /**
      * {@return the log time at which the leader should propose a batch even if it has no command; {@link
-     * Long#MAX_VALUE} if no such batch is needed} A client's silence counts only while the cluster is available, and
-     * batches are the only evidence that the cluster was available between two outages. The leader therefore proposes
-     * such batches while any client has stayed silent through more than one outage.
+     * Long#MAX_VALUE} if no such batch is needed} A client's inactivity counts toward the timeout only while the
+     * cluster is available, and batches are the only evidence that the cluster was available between two outages. The
+     * leader therefore proposes such batches while any client has stayed silent through more than one outage.
      */
     public long nextTickMillis() {
         return suspects == 0 ? Long.MAX_VALUE : logTimeMillis + TICK_MILLIS;
@@ -259,8 +259,8 @@ public final class Sessions {
 
     /**
      * Stores the result of an executed command. If the results then exceed the total limit, the session with the most
-     * bytes is evicted. A client that does not acknowledge its results thus loses its own session, and not another
-     * client's.
+     * bytes is evicted. A client that does not acknowledge its results thus causes the eviction of its own session, and
+     * not of another client's session.
      */
     public void answer(long session, long sequence, Bytes answer) {
         Session found = use(session);

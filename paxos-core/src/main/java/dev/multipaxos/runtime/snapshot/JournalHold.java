@@ -11,16 +11,16 @@ import java.util.ArrayDeque;
  */
 final class JournalHold {
 
-    /** The limit, as a multiple of the journal size that truncation usually leaves. */
+    /** The first of two limits, as a multiple of the journal size that usually remains after truncation. */
     private static final int TRIMS = 8;
 
     /**
-     * The limit as a multiple of the snapshot size. The larger of the two limits applies. This limit allows the log to
-     * grow a few times faster than a snapshot is sent.
+     * The second limit, as a multiple of the snapshot size. It allows the log to grow a few times faster than a
+     * snapshot is sent. The larger of the two limits applies.
      */
     private static final int SNAPSHOTS = 4;
 
-    // The number of Mark entries that are recorded while the journal grows by the smallest limit.
+    // The number of Mark entries that are recorded while the journal grows by usualBytesMax (the first limit).
     private static final int MARKS = 16;
 
     /** The slots above {@code slot} are stored after {@code position} in the journal. */

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 
 /**
  * Decides which part of the journal may be truncated. Slots may be truncated if a snapshot or the state machine's own
- * store covers them. However, slots are retained if a member still needs them after the snapshot that it is receiving.
- * If the journal is corrupt or disk space is low, no log is retained for members that merely lag. Owned by the event
- * loop.
+ * store covers them. However, if a member is receiving a snapshot, the slots that it still needs after that snapshot
+ * are retained. If the journal is corrupt or disk space is low, no log is retained for members that merely lag. Owned
+ * by the event loop.
  */
 public final class JournalTrim {
     private static final Logger LOG = NodeLog.of(JournalTrim.class);
@@ -31,7 +31,7 @@ public final class JournalTrim {
     private boolean isSpaceLow; // Whether disk space is low.
     private boolean hasRolled; // Whether old segments must be deleted even if they hold no slot.
     private long snapshotBytes; // The size of the last snapshot taken in this run.
-    private long releasedUpTo; // A warning was already logged for truncating retained slots up to this slot.
+    private long releasedUpTo; // The last slot whose truncation was already reported in a warning.
 
     /**
      * Creates an instance.

@@ -12,8 +12,8 @@ import dev.multipaxos.runtime.execution.Applier;
 final class Repair {
 
     /**
-     * The number of calls of {@link #sweep} before a failed repair is retried. This many calls take one second. The
-     * delay doubles with each failure.
+     * The delay before a failed repair is retried, measured in calls of {@link #sweep}. The value corresponds to one
+     * second. The delay doubles with each failure.
      */
     private static final int PAUSE_SWEEPS = 50;
 
@@ -21,7 +21,7 @@ final class Repair {
 
     private final Applier apply;
     private final JournalTrim trim;
-    private final long chosenUpTo; // A snapshot must reach this slot to cover all lost data.
+    private final long chosenUpTo; // A snapshot must reach this slot in order to cover all lost data.
     private final long damagedSlot; // The last slot whose records were found lost at startup.
     private final long lostUpTo; // A member's snapshot must reach this slot to cover all lost or trimmed slots.
 

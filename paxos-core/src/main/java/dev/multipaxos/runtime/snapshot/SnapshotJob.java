@@ -96,9 +96,9 @@ public final class SnapshotJob implements Job {
     }
 
     /**
-     * Delays each unverified snapshot until the journal records that the snapshot's slots are chosen. The journal
-     * records this about one heartbeat later. The delay is necessary because a restart may try the snapshot and then
-     * discard it, and must then find those slots in the journal.
+     * Delays each unverified snapshot until the journal has recorded that the snapshot's slots are chosen, which takes
+     * about one heartbeat. The delay is necessary because, after a restart, the node may try to restore the snapshot
+     * and then discard it. The node must then find those slots in the journal.
      */
     void follow(LongSupplier journal) {
         vouchedUpTo = journal;

@@ -187,7 +187,7 @@ final class SnapshotReceiver {
     private void begin(int from, SnapshotStore.Id id, long nowNanos) {
         SnapshotStore.Writer writer;
         try {
-            writer = store.createOnTrial(group, id.slot()); // It is unverified until it has been restored.
+            writer = store.createOnTrial(group, id.slot()); // The snapshot is unverified until it has been restored.
         } catch (StorageException e) {
             retreat(id.slot(), e, nowNanos);
             return;

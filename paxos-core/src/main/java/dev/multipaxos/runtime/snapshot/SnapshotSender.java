@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 /**
  * Serves this node's snapshots to members that cannot catch up from any journal. The receiver requests each chunk, so
  * the sender keeps only an open file and a few requests. All receivers share one rate limit and are served round-robin.
- * <p>The log after a snapshot is retained as long as the receiver of that snapshot stays in contact, within generous
- * limits ({@link JournalHold}). Otherwise the receiver might need a newer snapshot each time it finished a transfer,
- * and would never catch up.
+ * <p>As long as the receiver of a snapshot stays in contact, the log after that snapshot is retained, up to a generous
+ * size limit ({@link JournalHold}). Without that part of the log, the receiver might need a newer snapshot each time it
+ * finished a transfer, and would never catch up.
  * <p>Owned by the thread of {@link TransferJob}, except for {@link #lowestNeeded}.
  */
 final class SnapshotSender {

@@ -83,12 +83,15 @@ final class SnapshotVerification {
         begunPosition = position;
     }
 
-    /** Ends the period because the log alone is incomplete, or because a member needs a snapshot instead of the log. */
+    /**
+     * Ends the verification period because the journal or a required snapshot is damaged, or because a member needs a
+     * snapshot instead of the log.
+     */
     void end() {
         isOn = false;
     }
 
-    /** Ends the period because disk space is low. */
+    /** Ends the verification period because disk space is low. */
     void endForLowSpace() {
         end("disk space is low");
     }
@@ -99,14 +102,14 @@ final class SnapshotVerification {
     }
 
     /**
-     * Ends the period, unless {@code restore} is known to fail, so that the part of the log that uses old encryption
-     * keys can be deleted.
+     * Ends the verification period so that the node can delete the part of the log that uses old encryption keys. If
+     * {@code restore} is known to fail, the period continues.
      */
     void endForKeyRotation() {
         end("a key rotation is being finished");
     }
 
-    /** Ends the period if too much journal has accumulated after the latest promoted snapshot. */
+    /** Ends the verification period if the journal has grown too much since the latest promoted snapshot. */
     void endIfLong(long position) {
         long usual = retention.snapshotEveryBytes() + retention.keepBytes();
         long most = proved ? usual : usual + retention.unverifiedSnapshotLogBytes();
@@ -117,8 +120,8 @@ final class SnapshotVerification {
     }
 
     /**
-     * If {@code restore} is known to fail, the period continues until a restore succeeds. The disk may then fill up, so
-     * that the node rejects new commands, but no commands are lost.
+     * If {@code restore} is known to fail, the period continues until a restore succeeds. Meanwhile the disk may fill
+     * up. The node then rejects new commands, but no commands are lost.
      */
     private void end(String why) {
         if (isOn && failed) {

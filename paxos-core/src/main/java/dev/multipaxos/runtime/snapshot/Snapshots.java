@@ -26,7 +26,8 @@ import java.util.function.Supplier;
  * <p>Only an actual restore shows whether the application's {@code restore} can read the output of its {@code writeTo}.
  * A new snapshot is therefore unverified (on trial) at first. The previous snapshot and the log after it are kept until
  * a restart has restored the new snapshot, or until keeping them takes too much disk space ({@link
- * SnapshotVerification}). The new snapshot is then promoted, which means that it replaces them.
+ * SnapshotVerification}). The new snapshot is then promoted, which means that it replaces the previous snapshot and
+ * that part of the log.
  */
 public final class Snapshots {
 
@@ -67,7 +68,8 @@ public final class Snapshots {
     private boolean wanted; // Whether a member needs the snapshot in progress.
     private boolean isDueForSpace; // Whether a snapshot is due to free disk space.
     private boolean
-            awaitsMemberSnapshot; // Whether this node is a witness that waits for a member's snapshot to cover its log.
+            // Whether this node is a witness and awaits a member's snapshot that covers this node's log.
+            awaitsMemberSnapshot;
     private long begunPosition; // The journal position when the last attempt began.
     private volatile View view;
     private Supplier<EncryptionStatus> encryption = () -> EncryptionStatus.NONE;
@@ -192,9 +194,9 @@ public final class Snapshots {
     }
 
     /**
-     * Lets the next snapshot replace every part of the journal that is unencrypted or uses an old key. The log can then
-     * no longer serve as a fallback. An ordinary snapshot therefore replaces these parts only after {@code restore} has
-     * worked once.
+     * Lets the next snapshot replace every part of the journal that is unencrypted or uses an old key. After that
+     * replacement, the node cannot fall back on the log if {@code restore} fails. An ordinary snapshot therefore
+     * replaces these parts only after {@code restore} has worked once.
      *
      * @param evenIfUnproved whether to replace these parts even if no snapshot has been restored yet
      * @return false if such a part of the journal has to stay
@@ -338,7 +340,7 @@ public final class Snapshots {
 
     /** Handles an attempt that was skipped because no command was executed since the last snapshot. */
     public void onUnchanged(long slot) {
-        trim.trim(); // The journal has grown only through promises and ChosenUpTo records.
+        trim.trim(); // Only promises and ChosenUpTo records have been added to the journal.
         served.forEach(call -> call.succeed(slot));
         succeeded();
     }

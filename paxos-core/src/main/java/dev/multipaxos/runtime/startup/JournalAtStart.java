@@ -29,7 +29,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     private long bytes; // the size of the records after beginSlot
     private long damagedUpTo = -1;
     private @Nullable RestartPoint restartPoint;
-    // whether the journal shows a vote; this version writes none before the storage id is confirmed, but earlier
+    // whether the journal shows a vote; this version writes no vote before the storage id is confirmed, but earlier
     // versions did
     private boolean voted;
 

@@ -27,8 +27,8 @@ public record RecoveredState(
     /**
      * {@return the slot up to which chosen values must not be read from the journal} A snapshot that was installed from
      * another member supersedes the journal's values for the slots that it covers. If the journal has lost records, the
-     * record of such a snapshot may be lost too, so the result is then at least the slot up to which the journal was
-     * trimmed.
+     * record of such a snapshot may be among them. In that case, this method returns at least the slot up to which the
+     * journal was trimmed.
      */
     public long silentUpTo() {
         return initialSnapshotState.isDamaged()

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
  * that case, because the cluster may need that member.
  *
  * <p>A node that is the only member of its cluster also waits for the first responses. Its data directory could be an
- * old copy from before the cluster grew. Such a node acknowledges commands without contacting any peer, so only a seed
- * can reveal the old copy in time.
+ * old copy from before the cluster grew. Such a node acknowledges commands without contacting any peer, so only a
+ * seed's response can show in time that the directory is an old copy.
  *
  * <p>Owned by the event loop. Responses arrive on the transport's threads.
  */
@@ -129,7 +129,7 @@ public final class SeedCheck {
         long cluster = BootstrapConfigCodec.clusterId(response.foundingRecord());
         long own = instanceId.getAsLong();
         if (cluster == identity.cluster() && !InstanceId.differ(response.instanceId(), own)) {
-            // as the only member, this node must have voted for that membership change
+            // as the only member, this node must have voted for the membership change that the seed reports
             if (soleMemberTop >= 0 && response.version() > soleMemberTop) {
                 outdated = "the directory of node " + identity.node() + " is an old copy: it ends at slot "
                         + soleMemberTop + " with this node as the only member, but node " + response.node() + " at "

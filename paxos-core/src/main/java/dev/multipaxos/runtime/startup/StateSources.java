@@ -14,10 +14,10 @@ import java.util.function.Supplier;
  * process that knows the cluster's address can connect as a joining node, with any state, so only members and the
  * leader qualify.
  *
- * <p>There is one exception. A node that missed membership changes may be unable to reach a quorum of the members that
- * it knows. It can then learn of the changes only from a peer that it does not know as a member. The node accepts such
- * a peer if the peer has verified that its state machine's store belongs to this cluster, or if the peer has no store.
- * Owned by the event loop.
+ * <p>There is one exception. A node that missed membership changes may be unable to reach a quorum of its outdated
+ * membership. It can then learn of the changes only from a peer outside that membership. The node accepts such a peer
+ * if the peer has verified that its state machine's store belongs to this cluster, or if the peer has no store. Owned
+ * by the event loop.
  */
 public final class StateSources {
 

@@ -197,8 +197,8 @@ public final class StorageRecovery {
     }
 
     /**
-     * Checks that this version supports the storage, and that the storage contains no record that forbids the node to
-     * participate (a refusal). Runs before any application state is accessed, because the state machine's store may
+     * Checks that this version supports the storage, and that the storage contains no refusal (a record that forbids
+     * the node to participate). Runs before any application state is accessed, because the state machine's store may
      * also have been written by a later version.
      */
     private void checkRequired() throws StorageException {
@@ -263,7 +263,7 @@ public final class StorageRecovery {
     private StateAtStart restore(long stored, long trimmedUpTo) throws StorageException {
         StateAtStart begin = new StateRestorer(settings, founded.record(), execution, trimmedUpTo).restore(stored);
         executed.set(begin.slot() > 0);
-        Thread.interrupted(); // an interrupt left by the application would close the file channels
+        Thread.interrupted(); // if the application left the interrupt flag set, the file channels would be closed
         return begin;
     }
 
@@ -276,8 +276,8 @@ public final class StorageRecovery {
 
     /**
      * Records that the existing data in the state machine's store covers slot 1, as a snapshot would. No journal has a
-     * value for that slot. Other nodes therefore cannot build their state from the log alone, which would leave them
-     * without the existing data.
+     * value for that slot. Other nodes therefore cannot build their state from the log alone. If they could, their
+     * state would lack the existing data.
      */
     private void recordImport(JournalMetadata journalMetadata) throws StorageException {
         if (journalMetadata.installed() == 0) {

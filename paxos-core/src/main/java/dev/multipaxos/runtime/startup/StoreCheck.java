@@ -19,8 +19,8 @@ import java.util.TreeMap;
  * runs before any command is applied to the store, and before any record about the store is written.
  *
  * <ul>
- * <li>A store's binding records a storage id and a cluster id. If the store has a binding, these ids must match this
- *     data directory and this cluster.
+ * <li>The binding of a store consists of a storage id and a cluster id. If the store has a binding, these ids must
+ *     match this data directory and this cluster.
  * <li>A store that was written by an earlier version of the library has no binding. In that case, the directory must
  *     have a log, and the store's log time must not contradict the timestamps in that log.
  * <li>A store that reports {@link DurableStateMachine#EXISTING_DATA} is accepted only as the initial state of a cluster

@@ -25,7 +25,7 @@ public sealed interface CatalogCommand {
 
     /**
      * Reports that a move is complete: the group's members now match its remaining placements (the assignments of its
-     * replicas to hosts). {@code number} identifies the placement that was the newest when the move completed.
+     * replicas to hosts). {@code number} identifies the group's newest placement at the time when the move completed.
      */
     record Moved(int group, int number) implements CatalogCommand {}
 

@@ -29,9 +29,9 @@ public record GroupEntry(
     /**
      * One assignment of a group's replica to a host.
      *
-     * @param member the member id, which is the host id plus 10,000 times the number of the group's moves, including
-     *     the move that created this placement. Member ids are never reused, but with this formula a group can return
-     *     to an earlier host under a new member id
+     * @param member the member id, computed as host id + 10,000 × moves. Here, moves is the number of times that the
+     *     group has been moved, including the move that created this placement. Member ids are never reused, but with
+     *     this formula a group can return to an earlier host under a new member id
      * @param number the number that identifies the placement in the host's data directory; it is unique on that host
      * @param leaving whether another placement is replacing this one
      */

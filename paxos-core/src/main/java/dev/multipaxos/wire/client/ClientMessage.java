@@ -98,8 +98,8 @@ public sealed interface ClientMessage {
      * The outcomes of all commands that have completed since the member's last flush.
      *
      * @param results one result per command
-     * @param slot a slot such that any replica that has applied it has also applied all these commands; 0 if the member
-     *     does not report a slot
+     * @param slot a slot number, or 0 if the member does not report a slot. Any replica that has applied this slot has
+     *     also applied all these commands
      */
     record Results(List<Result> results, long slot) implements ClientMessage {
         /** Makes an immutable copy of the list. */
@@ -144,7 +144,7 @@ public sealed interface ClientMessage {
      * @param id the request id
      * @param foundingRecord the cluster's encoded bootstrap configuration
      * @param node the id of the responding node
-     * @param register the membership state that results from the slots that the member has applied
+     * @param register the membership state as of the last slot that the member has applied
      * @param contacts the addresses of the nodes
      * @param leader the leader known to the member, or 0
      * @param instanceId the member's {@link InstanceId}
@@ -246,8 +246,8 @@ public sealed interface ClientMessage {
      * @param id the id of the rejected {@link Submit} or {@link Query}; 0 if the message is only a notification
      * @param leader the leader known to the member, or 0
      * @param members every member's address, as {@code host:port}, by node id
-     * @param diskFull a human-readable description of the full disks, or empty. It is set if this member would be
-     *     unable to accept commands even as the leader, and knows no other member that would be able to accept them
+     * @param diskFull a human-readable description of the full disks, or empty. The description is set if this member
+     *     could not accept commands even if it were the leader, and knows of no other member that could
      */
     record NotLeader(long id, int leader, Map<Integer, String> members, String diskFull) implements ClientMessage {
         /**
@@ -360,7 +360,8 @@ public sealed interface ClientMessage {
     }
 
     /**
-     * The response to {@link Locate}. The response may be out of date, unless it reports that the group does not exist.
+     * The response to {@link Locate}. A response that reports that the group does not exist is up to date. Any other
+     * response may be out of date.
      *
      * @param id the request id
      * @param group the group id; 0 if, at some moment after the request arrived, no group had that name

@@ -33,7 +33,7 @@ public sealed interface ControlMessage {
     record ForwardRefused(long id, boolean overloaded, int leader) implements ControlMessage {}
 
     /**
-     * Reports that one command of a {@link Forward} was permanently rejected and did not enter the log.
+     * Reports that one of the commands in a {@link Forward} was permanently rejected and did not enter the log.
      *
      * @param forward the id of the forward
      * @param session the command's session
@@ -127,13 +127,16 @@ public sealed interface ControlMessage {
      * @param program a fingerprint of the build; digests with different fingerprints are not compared
      * @param commands the number of commands whose results are hashed; 0 if the digest does not cover results
      * @param answers the checksum of these results
-     * @param marks samples of the running checksum, which locate the first differing result. Each sample is the last 2
-     *     bytes of the checksum. The samples are taken at regular intervals, and there are at most {@link #MARKS_MAX}
+     * @param marks samples of the running checksum, which are used to locate the first result that differs between two
+     *     members. Each sample is the last 2 bytes of the checksum. The samples are taken at regular intervals, and
+     *     there are at most {@link #MARKS_MAX}
      * @param state the digest of the state after the interval, if the application provides one
      */
     record CopyDigest(long upTo, long program, long commands, long answers, Bytes marks, OptionalLong state)
             implements ControlMessage {
-        /** The maximum number of checksum samples. This many samples fit in the smallest permitted frame. */
+        /**
+         * The maximum number of checksum samples. Even the smallest permitted frame can hold that number of samples.
+         */
         public static final int MARKS_MAX = 1_024;
     }
 

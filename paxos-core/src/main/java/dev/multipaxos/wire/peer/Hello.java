@@ -58,7 +58,7 @@ public sealed interface Hello {
             @Nullable RestartPoint restartPoint)
             implements Hello {
 
-        /** Creates the handshake of a version that sends neither an instance id nor a restart point. */
+        /** Creates a handshake like those of library versions that send neither an instance id nor a restart point. */
         public Member(
                 int version,
                 long cluster,
@@ -102,7 +102,7 @@ public sealed interface Hello {
             return new Contact(from, address, bootCount, priority, kind, zone);
         }
 
-        /** Creates the handshake of the first version, which has no feature levels. */
+        /** Creates a handshake like that of the first library version, which has no feature levels. */
         public Member(
                 int version,
                 long cluster,

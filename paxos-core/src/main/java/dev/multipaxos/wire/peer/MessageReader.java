@@ -18,8 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decodes a {@link Message} from the head of a peer frame, and rejects values that no correct member sends. The
- * messages of normal operation are decoded by hand for speed. Messages with lists are also decoded by hand, so that
+ * Decodes a {@link Message} from the head of a peer frame, and rejects field values that a correct member never sends.
+ * The messages of normal operation are decoded by hand for speed. Messages with lists are also decoded by hand, so that
  * each element is validated before the next is allocated. All other messages are decoded with the generated classes.
  */
 final class MessageReader {

@@ -53,8 +53,9 @@ public record PeerStorageRecord(
     }
 
     /**
-     * Merges this record with another record for the same storage id. The other record may have higher numbers, because
-     * an earlier library version may have run and recorded them before this record was rewritten.
+     * Merges this record with another record for the same storage id. The other record may have a higher boot count or
+     * position, because an earlier library version may have run and recorded those numbers before this record was
+     * rewritten.
      *
      * @param other the other record; it is ignored if it is null or has a different storage id
      * @return a record with the higher of the two boot counts and the higher of the two positions

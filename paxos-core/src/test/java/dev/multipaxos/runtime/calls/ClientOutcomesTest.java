@@ -83,7 +83,7 @@ class ClientOutcomesTest {
     }
 
     @Test
-    void results_drained_by_a_long_turn_do_not_count_against_new_results() {
+    void results_that_the_loop_has_drained_leave_mailbox_space_for_new_results() {
         clients.watch(5, CONNECTION);
         clients.watch(6, 10);
         answer(1, 370); // This result exceeds all the mailbox space for results.

@@ -193,7 +193,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void a_session_that_may_lapse_sends_no_keep_alive_and_the_next_call_opens_a_new_one() {
+    void no_keep_alive_is_sent_if_the_session_is_allowed_to_expire_and_the_next_call_opens_a_new_session() {
         proposals.letSessionLapse();
         sendFirstCall(100);
         end(command(1, 1), Status.OK);

@@ -91,7 +91,7 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void a_member_that_restored_a_snapshot_only_reports_divergence_until_it_has_agreed_again() {
+    void divergence_after_a_restore_is_reported_but_does_not_stop_a_member_that_has_not_yet_agreed_again() {
         agree();
         divergenceDetector.restored();
         own(20, 6);
@@ -118,7 +118,7 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void an_offline_member_counts_toward_the_majority_but_is_awaited_only_until_a_timeout() {
+    void an_offline_member_counts_in_the_cluster_size_but_its_digest_is_awaited_only_until_a_timeout() {
         agree();
         own(20, 6);
         other(2, 20, 7);

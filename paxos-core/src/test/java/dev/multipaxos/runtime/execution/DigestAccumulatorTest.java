@@ -112,7 +112,7 @@ class DigestAccumulatorTest {
     }
 
     @Test
-    void the_checksum_ignores_the_byte_order_within_a_result_but_not_the_order_of_results() {
+    void the_checksum_changes_if_results_are_reordered_but_not_if_the_bytes_of_a_result_are_reordered() {
         byte[] one = {1, 2, 3};
         byte[] turned = {3, 1, 2};
         byte[] other = {4};

@@ -22,7 +22,7 @@ class KeyRotationRequestsTest {
     }
 
     @Test
-    void a_second_operator_waits_for_the_first_rotation_and_then_gets_its_own() {
+    void a_second_operators_request_starts_a_new_rotation_after_the_first_rotation_ends() {
         assertThat(List.of(request(1), request(2), request(1))).containsOnly(Status.UNKNOWN);
         assertThat(started).hasSize(1);
 

@@ -124,7 +124,7 @@ class LogReaderTest {
     }
 
     @Test
-    void the_last_slot_of_an_installed_snapshot_is_not_read_either() throws IOException {
+    void a_local_vote_for_the_last_slot_of_an_installed_snapshot_is_not_served() throws IOException {
         vote(5);
         assertThat(served(reader(SlotRanges.EMPTY, 5), 5)).isZero();
     }

@@ -50,7 +50,7 @@ class HealthLogTest {
     }
 
     @Test
-    void a_key_warning_is_logged_when_it_appears_and_then_once_an_hour() {
+    void a_warning_about_an_encryption_key_is_logged_when_it_appears_and_then_once_an_hour() {
         EncryptionStatus missing = new EncryptionStatus("a", 0, 0, List.of("a"), "key 'a' is gone");
         List<NodeHealth.Problem> problems =
                 new SecurityStatus(CertificateStatus.NONE, missing, Instant.EPOCH).problems();

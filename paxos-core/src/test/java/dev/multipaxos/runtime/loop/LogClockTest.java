@@ -99,7 +99,7 @@ class LogClockTest {
     }
 
     @Test
-    void a_timer_is_not_due_again_until_its_batch_may_have_been_lost() {
+    void a_timer_is_due_again_only_a_second_after_its_batch_was_proposed() {
         timer = wall + 100;
         run(90);
         assertThat(clock.isTimerDue()).isFalse();
@@ -356,7 +356,7 @@ class LogClockTest {
     }
 
     @Test
-    void a_dropped_refresh_ignores_a_session_list_that_arrives_later() {
+    void a_session_list_is_ignored_if_it_arrives_after_the_refresh_was_dropped() {
         SessionRefresh sessionRefresh = new SessionRefresh(() -> wall, () -> asked = true);
         sessionRefresh.begin(wall);
         sessionRefresh.drop();

@@ -13,8 +13,8 @@ class SessionRefreshTest {
     private final SessionRefresh sessionRefresh = new SessionRefresh(() -> 500, () -> {});
 
     /**
-     * A refresh batch keeps sessions alive. If it counts as complete, it may carry any timestamp, so a session that is
-     * missing from the batch would expire.
+     * A refresh batch keeps sessions alive. A batch that is marked as complete may carry any timestamp, so a session
+     * would expire if it were missing from such a batch.
      */
     @Test
     void a_refresh_batch_is_complete_only_if_every_session_fits_into_it() throws WireException {

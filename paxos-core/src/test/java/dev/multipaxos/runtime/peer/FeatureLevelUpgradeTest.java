@@ -108,7 +108,7 @@ class FeatureLevelUpgradeTest {
     }
 
     @Test
-    void limits_rise_to_the_lowest_supported_values_only_if_that_frame_limit_fits_every_members_messages() {
+    void limits_rise_to_the_lowest_supported_values_only_if_all_messages_fit_into_the_new_frame_limit() {
         FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(1, 0, 16 << 20, 64 << 20));
         connectPeer(2, 1, new FeatureLevels(1, 0, 3 << 20, 8 << 20));
         connectPeer(3, 1, new FeatureLevels(1, 0, (8 << 20) - 4_096, 8 << 20));

@@ -101,7 +101,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_restart_below_a_journal_position_seen_earlier_is_refused_as_a_stale_copy() {
+    void a_peer_that_restarts_with_a_lower_journal_position_is_refused_as_a_stale_copy() {
         handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
         seen(5_000);
         assertRefused(judgeIncarnation(2, 4_999), "old copy of storage b2", "position 5000", "now ends at 4999");

@@ -116,7 +116,7 @@ class SnapshotBackoffTest {
     }
 
     @Test
-    void hundreds_of_abandoned_fetches_leave_no_writer_open_and_the_window_at_eight_parts() {
+    void after_hundreds_of_abandoned_fetches_no_writer_is_open_and_the_window_is_still_eight_parts() {
         for (int slot = 1; slot <= FAILURES; slot++) {
             host.controlMessages.clear();
             ControlMessage.SnapshotId id = offer(slot, 20);

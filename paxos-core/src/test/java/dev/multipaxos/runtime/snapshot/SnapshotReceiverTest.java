@@ -48,7 +48,7 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void an_offer_is_accepted_if_execution_has_stalled_for_a_second_and_it_covers_the_needed_slot() {
+    void an_offer_that_covers_the_needed_slot_is_accepted_once_execution_has_stalled_for_a_second() {
         executed = 10;
         offer(1, id);
         now += SnapshotReceiver.STALLED_NANOS - 1;

@@ -331,7 +331,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void a_receiver_is_offered_the_snapshot_in_transfer_even_if_a_newer_one_exists() {
+    void a_receiver_is_offered_the_snapshot_that_is_being_transferred_even_if_a_newer_one_exists() {
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));
         bulkIsFull = true;
         pass(2 * SECOND);

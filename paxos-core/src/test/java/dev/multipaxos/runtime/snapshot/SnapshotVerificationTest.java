@@ -120,8 +120,8 @@ class SnapshotVerificationTest {
     }
 
     /**
-     * Creates a node that, at startup, read all but one byte of the unverified snapshot of slot 5. The snapshot of slot
-     * 3 is verified.
+     * Creates a node that started from the unverified snapshot of slot 5, but left one byte of that snapshot unread.
+     * The snapshot of slot 3 is verified.
      */
     private SnapshottingNode startedInPart(long installedUpTo) throws StorageException {
         store.put(3, new byte[10]);
@@ -144,8 +144,8 @@ class SnapshotVerificationTest {
     }
 
     /**
-     * Ends the verification after the log has been trimmed up to slot 3. The snapshot of slot 3 originally had ten
-     * bytes, and now has the length {@code bytes}. Returns the slot of the snapshot that is then in use.
+     * Ends the verification after the log has been trimmed up to slot 3. The snapshot of slot 3 was originally ten
+     * bytes long; the parameter {@code bytes} is its new length. Returns the slot of the snapshot that is then in use.
      */
     private long snapshotInUseAfterTrim(int bytes) {
         store.contents.put(store.put(3, new byte[10]), new byte[bytes]);

@@ -8,7 +8,7 @@ class ThrottleTest {
     private static final long SECOND = 1_000_000_000;
 
     @Test
-    void the_throttle_reports_when_it_opens_again_after_an_overdraft() {
+    void the_throttle_reports_its_reopening_time_after_the_rate_limit_was_exceeded() {
         Throttle throttle = new Throttle(1_000, SECOND);
         assertThat(throttle.opensNanos(SECOND)).isEqualTo(SECOND);
         throttle.take(100);

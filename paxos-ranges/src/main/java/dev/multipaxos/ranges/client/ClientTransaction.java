@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 public final class ClientTransaction implements Source {
 
     /**
-     * The maximum transaction size, chosen so that the part of a transaction that goes to one range fits into a command
-     * of 1 MiB.
+     * The maximum transaction size. It is chosen so that each range's part of a transaction fits into a command of 1
+     * MiB.
      */
     public static final int BYTES_MAX = 1_000_000;
 
@@ -40,8 +40,8 @@ public final class ClientTransaction implements Source {
     private static final int OVERHEAD_BYTES = 24;
 
     /**
-     * The maximum number of times that a read waits for a key that another transaction has locked for writing. If the
-     * read ignores that write, the conflict check at commit time usually fails.
+     * The maximum number of times that a read waits for a key that another transaction has locked for writing.
+     * Afterwards the read ignores the pending write, although the conflict check at commit time then usually fails.
      */
     private static final int WAITS_MAX = 4;
 

@@ -155,8 +155,8 @@ final class Commit {
     /**
      * Proposes the decision. The command carries the highest clock value that the client has seen, which is at least as
      * high as every prepare timestamp (R3). If the response is lost, the client does not query the outcome. The
-     * coordinator forgets a commit once it is finished, so a query could not distinguish that commit from an abort
-     * (R6).
+     * coordinator forgets a commit once all ranges have finished that commit, so a query could not distinguish it from
+     * an abort (R6).
      */
     private CompletableFuture<Outcome> decide(int coordinator, Decide decide, long time, List<Outcome> prepared) {
         return propose(coordinator, Request.newBuilder().setTime(time).setDecide(decide))

@@ -50,8 +50,7 @@ public final class RetryBackoff {
 
     /**
      * Pauses after an attempt that lost a conflict. The pause is proportional to the attempt's duration. Competing
-     * transactions can commit one after another only if the pauses leave each transaction enough time for a few
-     * attempts.
+     * transactions can commit one after another only if each has time for a few attempts while the others pause.
      */
     CompletableFuture<Void> pauseAfterConflict(long attemptNanos) {
         long mostNanos = nextBoundNanos(Math.min(Math.max(attemptNanos, PAUSE_NANOS_MIN), PAUSE_NANOS_MAX));

@@ -18,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 public final class SnapshotRead implements Source {
 
     /**
-     * Old versions are retained for only one minute, so a view that started older than this limit would have too little
-     * time left to read.
+     * Old versions are retained for only one minute, so a view would have too little time left to read if its initial
+     * age exceeded this limit.
      */
     private static final long AGE_MICROS_MAX = 30_000_000;
 

@@ -107,8 +107,8 @@ final class Time {
     }
 
     /**
-     * Extrapolates a reading to the present. The calculation allows for the same drift of the monotonic clock that
-     * leases allow for.
+     * Extrapolates a reading to the present. The calculation tolerates as much drift of the monotonic clock as leases
+     * do.
      */
     private Interval now(Reading reading) {
         long nanos = groups.nanoTime();

@@ -65,7 +65,7 @@ final class Commits {
      */
     static Answer.Builder decide(RangeState state, Decide decide) {
         if (state.clock > decide.getEnd()) {
-            return Messages.answer(Status.LATE); // The transaction may have been reported as aborted (R4).
+            return Messages.answer(Status.LATE); // The transaction may already have been reported as aborted (R4).
         }
         Answer.Builder answer = commit(state, decide.getPart());
         if (answer.getStatus() == Status.OK) {

@@ -73,9 +73,9 @@ final class RangeState {
     }
 
     /**
-     * Advances the clock to log time. If the clock is already ahead of log time, it keeps advancing, but 10% slower
-     * than log time. Prepared transactions therefore still expire, and versions still age. The clock advances in steps.
-     * A step is long compared with the millisecond resolution of log time, and short compared with a jump of log time.
+     * Advances the clock to log time. A clock that is already ahead of log time keeps advancing, but 10% slower than
+     * log time. Prepared transactions therefore still expire, and versions still age. The clock advances in steps. A
+     * step is long compared with the millisecond resolution of log time, and short compared with a jump of log time.
      */
     void followLog(long logTime) {
         advanceClock(logTime);

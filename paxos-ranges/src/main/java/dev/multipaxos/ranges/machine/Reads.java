@@ -47,8 +47,8 @@ final class Reads {
     }
 
     /**
-     * A transfer seals the outgoing keys, which removes them from this range's span. They remain readable here at
-     * timestamps up to the time of sealing.
+     * When a transfer seals the outgoing keys, they are removed from this range's span. Those keys remain readable here
+     * at timestamps up to the time of sealing.
      */
     private static boolean wasHereAt(RangeState state, Span keys, Read read) {
         return state.giving != null

@@ -17,7 +17,7 @@ final class RecentWrites {
 
     private final Deque<Version> versions = new ArrayDeque<>();
     private long bytes;
-    private long completeAbove; // The queue has every version with a higher timestamp.
+    private long completeAbove; // The queue has every version whose timestamp is above this value.
 
     void add(Version version) {
         versions.addLast(version);

@@ -42,8 +42,8 @@ final class TransferSteps {
     }
 
     /**
-     * Returns one chunk of versions. Versions are copied in rounds. If this chunk is the first of a round, the receiver
-     * has every version up to the timestamp in this response once the round ends.
+     * Returns one chunk of versions. Versions are copied in rounds. Each chunk carries a timestamp. When a round ends,
+     * the receiver has every version up to the timestamp of that round's first chunk.
      */
     static Answer.Builder export(RangeState state, Export export) {
         if (!gives(state, export.getTransfer())) {

@@ -97,19 +97,19 @@ final class Versions {
 
     /**
      * Removes the versions that no read at or above the timestamp {@code oldest} can see. While the overwritten
-     * versions exceed their size limit, it also removes versions that were overwritten more recently.
+     * versions exceed their size limit, this method also removes versions that were overwritten more recently.
      *
      * @param clock the range's clock; a version that is visible at this timestamp is never removed
-     * @param keepsDeletions true during a transfer. If deletions were removed then, the receiving range would keep keys
-     *     that were deleted during the transfer
+     * @param keepsDeletions true during a transfer. If deletions were removed at that time, the receiving range would
+     *     keep keys that were deleted during the transfer
      */
     void collect(long oldest, long clock, boolean keepsDeletions) {
         if (!keepsDeletions) {
             hiding.addAll(keptDeletions);
             keptDeletions.clear();
         }
-        // The limit counts removed versions, not queue entries: some entries remove nothing, and a member that has
-        // restored a snapshot has fewer of these entries.
+        // The limit counts removed versions, not queue entries, because the number of entries can differ between
+        // members. Some entries remove nothing, and a member that has restored a snapshot has fewer such entries.
         int count = all.size();
         while (!hiding.isEmpty()
                 && hiding.element().getTimestamp() <= (hiddenBytes > HIDDEN_BYTES_MAX ? clock : oldest)

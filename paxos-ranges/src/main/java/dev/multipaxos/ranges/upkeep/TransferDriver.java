@@ -57,7 +57,7 @@ final class TransferDriver {
     private long bytes;
     private @Nullable Answer firstPiece;
 
-    /** The backoff for waiting on prepared transactions that still lock keys after the keys were sealed. */
+    /** The backoff that is used while prepared transactions still lock some of the sealed keys. */
     private @Nullable RetryBackoff draining;
 
     TransferDriver(Caller caller, Hosting hosting, Transfer transfer) {

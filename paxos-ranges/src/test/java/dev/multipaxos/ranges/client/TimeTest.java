@@ -29,8 +29,8 @@ class TimeTest {
     private final Caller caller = new Caller(groups, null, Duration.ofSeconds(10));
 
     /**
-     * Simulates a single range. Every read finds a write whose client is still waiting for the commit timestamp to be
-     * certainly in the past (commit wait).
+     * Simulates a single range. Every read finds a write that is still in commit wait: the writer is waiting until the
+     * commit timestamp is certainly in the past.
      */
     private CompletableFuture<Answer.Builder> answer(Request question) {
         Answer.Builder answer = Answer.newBuilder();

@@ -88,7 +88,7 @@ class TransferStepsTest {
     }
 
     @Test
-    void versions_that_the_source_collected_early_are_reported_as_forgotten_by_the_target() {
+    void the_target_reports_a_version_as_forgotten_if_the_source_garbage_collected_it_early() {
         String value = "x".repeat(1 << 20);
         long first = source.put("x", "1");
         source.put("x", "2");

@@ -40,7 +40,9 @@ public final class BackgroundDeleter {
      */
     public void remove(List<String> names) {
         background.execute(() -> {
-            boolean named = syncDirectory(); // A truncated file must never reappear under its old name.
+            // The caller has renamed the files. After a crash, a truncated file must never reappear under the name that
+            // it had before that rename.
+            boolean named = syncDirectory();
             for (String name : names) {
                 remove(name, named);
             }
@@ -86,7 +88,7 @@ public final class BackgroundDeleter {
             int step = SegmentHeader.roundUp(Math.max(1, Math.min(STEP_BYTES, file.size() / 16)));
             for (long size = file.size() - step; size > 0 && !closing; size -= step) {
                 file.truncate(size);
-                file.force(true); // Otherwise the file system would merge the steps.
+                file.force(true); // Without this fsync, the file system would merge the truncation steps.
             }
         } catch (IOException e) {
             LOG.debug("{}: could not be truncated in steps, and is deleted directly", disk.describe(name), e);

@@ -142,7 +142,7 @@ public final class SegmentPreallocator {
         }
         prepare();
         if (isPrepared()) {
-            made(true); // A trimmed segment was recycled in the meantime.
+            made(true); // A trimmed segment was recycled as a spare in the meantime.
         }
     }
 
@@ -325,7 +325,9 @@ public final class SegmentPreallocator {
             }
             disk.rename(trimmed, TailCopy.unfinished(finished));
             name = TailCopy.unfinished(finished);
-            disk.syncDirectory(); // Sync before writing: the file must not reappear modified under its old name.
+            // Make the rename durable before writing, so that a crash cannot leave the modified file under its old
+            // name.
+            disk.syncDirectory();
             file = disk.open(name, true);
             Writes.all(file, SegmentHeader.waiting(identityFile, segment, bytes).encode(), 0);
             file.force(false);

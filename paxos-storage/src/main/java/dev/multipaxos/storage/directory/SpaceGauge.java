@@ -14,17 +14,17 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the free space of the disk. Below {@code warnBytes} the level is {@link Level#LOW}. Below {@code stopBytes},
  * or if the next segment cannot be created, the level is {@link Level#FULL}. These two thresholds are called
- * watermarks. The level stays full until free space has risen halfway from {@code stopBytes} to {@code warnBytes}. A
- * node with a full disk does not lead, so without this margin, creating one segment could make the disk full again and
- * cause repeated leader changes. Thread-safe.
+ * watermarks. The level stays full until free space has risen halfway from {@code stopBytes} to {@code warnBytes}.
+ * Without this margin, creating one segment could make the disk full again. That could cause repeated leader changes,
+ * because a node with a full disk does not lead. Thread-safe.
  */
 public final class SpaceGauge {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceGauge.class);
 
-    /** On a large volume, a warning is raised when fewer than this many segments fit. */
+    /** On a large volume, a warning is raised if the free space holds fewer than this many segments. */
     private static final int WARN_SEGMENTS = 16;
 
-    /** On a large volume, values are rejected when fewer than this many segments fit. */
+    /** On a large volume, the node accepts no new log values if the free space holds fewer than this many segments. */
     private static final int STOP_SEGMENTS = 4;
 
     /**

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Formatting</b> writes the first segment, then the manifest, then the identity. Each file is made durable before
  * the next file is written. As long as the identity file does not exist, the node has made no promise, so an
  * interrupted formatting can safely start again. However, if a directory has no identity file but shows signs of use,
- * the file has been lost, and the directory is not formatted again.
+ * then the identity file has been lost. Such a directory is not formatted again.
  *
  * <p><b>Opening</b> validates the directory before any file is modified.
  */
@@ -305,8 +305,8 @@ public final class StorageDirectory {
     }
 
     /**
-     * Gives their final names to the segments that {@link TailCopy} wrote under temporary names. If the manifest
-     * already lists such a segment, the segment is complete.
+     * Renames the segments that {@link TailCopy} wrote under temporary names, so that they have their final names. If
+     * the manifest already lists such a segment, the segment is complete.
      */
     private void finishCopies(List<String> names, Manifest listed) throws IOException {
         for (String name : listed.names()) {

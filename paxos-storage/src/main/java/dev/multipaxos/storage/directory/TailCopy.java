@@ -26,7 +26,7 @@ import java.nio.ByteBuffer;
  * twice. Encrypted records are copied unchanged and keep their key ({@link SegmentKeys}).
  *
  * <p>The new file has a temporary name until the manifest lists it. Otherwise a crash could leave a segment that holds
- * records but is not listed, which would indicate a stale manifest.
+ * records but is not listed. Such a segment would be mistaken for a sign of a stale manifest.
  */
 public final class TailCopy {
     private static final int BUFFER_BYTES = 256 * 1024;
@@ -73,7 +73,7 @@ public final class TailCopy {
         int needed = SegmentHeader.roundUp(SegmentHeader.BYTES + to - from);
         boolean full = disk.usableBytes() - DiskReserve.SMALL_BYTES < Math.max(directory.segmentBytes(), needed);
         DiskReserve diskReserve = directory.diskReserve();
-        // cutOff later frees nearly as much space as this takes.
+        // The copy may use the reserve, because cutOff later frees nearly as much space as the copy takes.
         DiskFile reserved = full ? diskReserve.become(name, needed) : null;
         Segment copy;
         try (DiskFile file = reserved == null ? disk.create(name) : reserved) {
@@ -158,8 +158,8 @@ public final class TailCopy {
     }
 
     /**
-     * Frees the unused space at the end of a segment that was ended before it was full. The file is truncated at a page
-     * boundary, so that no page that holds records is written again.
+     * Frees the unused space at the end of a segment that was closed before it was full. The file is truncated at a
+     * page boundary, so that no page that holds records is written again.
      */
     public void cutOff(Segment left, long end) throws IOException {
         try (DiskFile file = disk.open(left.name, true)) {

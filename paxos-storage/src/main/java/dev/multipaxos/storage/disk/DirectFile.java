@@ -70,7 +70,7 @@ final class DirectFile implements DiskFile {
         try {
             channel = FileChannel.open(path, StandardOpenOption.READ, direct);
         } catch (IOException | UnsupportedOperationException e) {
-            // This throws if the failure was not due to direct I/O.
+            // Opening the file normally throws too, unless direct I/O caused the failure.
             FileChannel.open(path, StandardOpenOption.READ).close();
             return null;
         }
@@ -88,7 +88,8 @@ final class DirectFile implements DiskFile {
             read(ByteBuffer.allocate(1), 0);
             return false;
         } catch (IOException e) {
-            return true; // If the first block is merely unreadable, a buffered read fails too.
+            // If the cause is an unreadable first block rather than direct I/O, a buffered read will fail too.
+            return true;
         }
     }
 

@@ -32,9 +32,9 @@ public final class FileSystemDisk implements Disk {
     /**
      * While this process has a directory locked, a system property is set. The property's name is this prefix followed
      * by the directory's real path. The operating system's lock is not enough: it does not exclude the process that
-     * holds it, and it is released when that process closes any channel to the lock file. A second attempt to lock the
-     * directory must therefore not even open the file. A system property is used instead of a static field, because two
-     * class loaders may have loaded this class.
+     * holds it, and it is released when that process closes any channel to the lock file. If the same process tries to
+     * lock the directory again, it must therefore not even open the lock file. A system property is used instead of a
+     * static field, because two class loaders may have loaded this class.
      */
     private static final String LOCKED = "dev.multipaxos.storage.locked:";
 
@@ -46,7 +46,7 @@ public final class FileSystemDisk implements Disk {
     /** Null until first needed, because computing it reads the mount table. */
     private @Nullable Boolean suitsDirectWrites; // guarded by this
 
-    private @Nullable DirectWrites journal; // The file opened last; guarded by this.
+    private @Nullable DirectWrites journal; // The file last opened for direct writes; guarded by this.
 
     /**
      * Creates a disk for a directory without accessing the file system.

@@ -10,8 +10,8 @@ import java.util.zip.CRC32C;
  * rot, a misdirected write, a stale page and a swapped segment.
  *
  * <p>A batch header's CRC is computed as if no record preceded it, and the header stores the preceding CRC as a field.
- * The header can therefore be recognised even if it follows a corrupt record. Recovery uses such later headers to
- * distinguish corruption from a torn write at the end of the journal.
+ * The header can therefore be recognised even if it follows a corrupt record. Recovery uses the headers that follow a
+ * bad record to distinguish corruption from a torn write at the end of the journal.
  *
  * <p>Not thread-safe.
  */

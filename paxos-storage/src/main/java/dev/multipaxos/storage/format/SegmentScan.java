@@ -40,7 +40,7 @@ public final class SegmentScan {
     /**
      * Rethrows an earlier read error. The other methods treat unreadable data as zeros.
      *
-     * @param from only errors after this offset count
+     * @param from the offset before which errors are ignored
      */
     public void mustHaveRead(long from) throws IOException {
         readBuffer.mustHaveRead(from);
@@ -225,7 +225,7 @@ public final class SegmentScan {
     }
 
     /**
-     * Passes the record to a visitor. The record's CRC is valid, so if the visitor cannot decode the record, it either
+     * Passes the record to a visitor. The record's CRC is valid, so if the visitor cannot decode it, the record either
      * was already corrupt when it was appended or was written by another version.
      */
     public void visit(RecordVisitor visitor, Bytes body) throws StorageException {

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * from another cluster can be distinguished from a corrupt file.
  *
  * <p>If the content is encrypted, the header is a full page that holds the encryption parameters. An authentication tag
- * then follows each chunk, and another follows the content's checksum in the trailer. The CRCs are computed over the
- * encrypted bytes, so the CRCs can be checked without the key.
+ * then follows each chunk, and one more tag follows the content's checksum in the trailer. The CRCs are computed over
+ * the encrypted bytes, so the CRCs can be checked without the key.
  *
  * <p>Not thread-safe.
  */

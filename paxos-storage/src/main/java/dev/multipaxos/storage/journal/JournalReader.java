@@ -56,8 +56,8 @@ public final class JournalReader {
 
     /**
      * Reads records. The index selects the blocks of the journal to read. All records of those blocks are collected
-     * before any record is delivered, because a later block may hold another record for an earlier slot. Only after
-     * that is it known which slots fit completely within {@code maxBytes}.
+     * before any record is delivered, because a later block may hold another record for an earlier slot. Only then can
+     * the reader determine which slots fit completely within {@code maxBytes}.
      */
     public long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor) throws IOException {
         closeTrimmed();

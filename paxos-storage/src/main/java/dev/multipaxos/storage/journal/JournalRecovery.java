@@ -56,7 +56,8 @@ public final class JournalRecovery {
 
     private int crc; // The CRC of the last record.
     private long batch; // The number of the last batch.
-    private final BatchSummary marks = new BatchSummary(); // The last batch's summary of each group.
+    // The summary of the last batch, with one entry for each group.
+    private final BatchSummary marks = new BatchSummary();
     private long mark; // The highest sync mark seen, as a journal position.
     private boolean pastCache = true;
     private boolean damaged; // Whether the segment being read is corrupt.
@@ -272,8 +273,8 @@ public final class JournalRecovery {
     }
 
     /**
-     * Fails if a batch's boot count (the number of the run that wrote it) shows that the manifest is an old copy. Such
-     * a batch may not have been visible when the directory was opened.
+     * Fails if a batch's boot count (the number of the run that wrote it) shows that the manifest is an old copy. The
+     * scan for boot counts that ran when the directory was opened may have missed such a batch.
      */
     private void checkBootCount(SegmentScan scan) throws StorageException {
         if (scan.bootCount() >= directory.manifest().bootCount()) {
@@ -318,7 +319,7 @@ public final class JournalRecovery {
 
     /**
      * Reports the rest of a batch as lost, and continues after the batch. Each CRC depends on the previous record's
-     * CRC, so that value is taken from the next header.
+     * CRC, so the CRC of the last lost record is taken from the next header.
      */
     private void skipDamaged(SegmentScan scan, long from, long end, long limit) throws IOException {
         CorruptRange corruptRange = new CorruptRange(scan.path(), from);
@@ -367,7 +368,7 @@ public final class JournalRecovery {
             for (long at = from; at < end; ) {
                 at = replayBatch(scan, at, end);
             }
-            force(segment); // The position reported from now on must never decrease.
+            force(segment); // The journal position is about to be reported, and must never decrease afterwards.
             return new Journal.End(segment, (int) end, crc, batch, marks, mark, false);
         }
         return moved(segment, scan, from, end);

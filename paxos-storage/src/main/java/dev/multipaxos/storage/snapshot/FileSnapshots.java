@@ -37,9 +37,9 @@ import org.slf4j.LoggerFactory;
  * cluster or a later version is never deleted.
  *
  * <p>The file name records the state of a snapshot. A snapshot is unverified (on trial) until a state machine has been
- * restored from it. It is then promoted, which means that it replaces the journal up to its slot. If the verification
- * does not succeed, the snapshot is discarded. Changing the state needs only a rename, which succeeds even on a full
- * disk.
+ * restored from it. The snapshot is then promoted, which means that it replaces the journal up to its slot. If the
+ * verification does not succeed, the snapshot is discarded. Changing the state needs only a rename, which succeeds even
+ * on a full disk.
  *
  * <p>Thread-safe. Every method may block on the disk. Writing and reading a snapshot's content do not wait for other
  * threads.
@@ -202,8 +202,8 @@ public final class FileSnapshots implements SnapshotStore {
     }
 
     /**
-     * Rewrites with the current encryption key every usable snapshot that was not written with that key. The copy
-     * replaces the original.
+     * Copies every usable snapshot that was not written with the current encryption key. The copy is written with the
+     * current key and replaces the original.
      */
     public void reencrypt() throws StorageException {
         for (Stored original : outdated()) {
@@ -569,7 +569,7 @@ public final class FileSnapshots implements SnapshotStore {
     }
 
     /**
-     * Gives a snapshot its temporary name again and schedules its deletion.
+     * Renames a snapshot to the temporary name that it had while it was being written, and schedules its deletion.
      *
      * @return whether the file no longer has the snapshot's name
      */

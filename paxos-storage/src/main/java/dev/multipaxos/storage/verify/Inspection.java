@@ -162,8 +162,8 @@ public final class Inspection {
     }
 
     /**
-     * Reports segments that the manifest omits. This check is needed because the segments that a stale manifest lists
-     * form a consistent journal, although that journal is incomplete.
+     * Reports segments that the manifest omits. This check is needed because a stale manifest describes a journal that
+     * is consistent but incomplete.
      */
     private void omitted(IdentityFile identityFile, Manifest manifest) {
         Set<String> there = new HashSet<>(names);

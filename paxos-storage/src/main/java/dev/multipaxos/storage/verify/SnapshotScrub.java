@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a snapshot for as long as it is the group's latest snapshot. When a newer snapshot replaces it, the task
- * ends at its next step, so the task delays the replacement by at most one step.
+ * Verifies a snapshot for as long as it is the group's latest snapshot. When a newer snapshot becomes the latest, the
+ * task ends at its next step. The task therefore delays the deletion of the old snapshot by at most one step.
  */
 final class SnapshotScrub implements ScrubTask {
     private final SnapshotStore store;

@@ -296,7 +296,10 @@ class EncryptionTest {
         }
     }
 
-    /** {@return the number of disk operations or, if the power fails, the number of records that were started} */
+    /**
+     * {@return the number of disk operations} If the power fails, the result is instead the number of attempted
+     * appends.
+     */
     private int reuseSegment(MemoryDisk used) throws StorageException {
         FileStorage storage = on(used, keys);
         int slot = 0;

@@ -52,7 +52,7 @@ class KeyFileTest {
     }
 
     @Test
-    void the_last_line_names_the_key_for_new_files() throws Exception {
+    void the_last_line_specifies_the_key_for_new_files() throws Exception {
         write("2025 " + OLD_TEXT, "2026 " + NEW_TEXT);
         assertThat(keys.current()).isEqualTo("2026");
         assertThat(key("2026")).isEqualTo(NEW);

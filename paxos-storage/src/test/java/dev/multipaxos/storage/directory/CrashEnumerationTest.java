@@ -142,8 +142,8 @@ class CrashEnumerationTest {
     }
 
     /**
-     * Trims three groups that share segments. Records without a slot are appended again before each trim. The workload
-     * also restarts the storage, and then trims records that were written before the restart.
+     * Trims three groups that share segments. Records that have no slot are appended again before each trim. The
+     * workload also restarts the storage, and then trims records that were written before the restart.
      */
     private static void trim(StorageRun storageRun, Slots slots) throws StorageException {
         storageRun.begin();
@@ -165,7 +165,7 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void recovers_from_a_crash_during_a_compaction_that_removes_copies_and_trims_groups() throws Exception {
+    void recovers_from_a_crash_during_a_compaction_in_which_groups_are_removed_copied_and_trimmed() throws Exception {
         enumerate(400, PreallocationMode.AT_ONCE, (storageRun, slots) -> {
             storageRun.begin();
             storageRun.restate();
@@ -461,7 +461,7 @@ class CrashEnumerationTest {
      * @param upToAtLeast the slot of the last acknowledged trim
      * @param upToAtMost the slot of the last requested trim
      * @param restatedFrom the number of records that had been appended before the last completed trim began. A trim
-     *     begins by appending the records without a slot again
+     *     begins by appending fresh copies of the records that have no slot
      * @param groups the highest group that the trim in progress may already have reached
      * @param restatedNow the number of records that had been appended before the trim in progress began
      * @param swept the number of records that had been appended before a compaction began; 0 if there was no
@@ -650,7 +650,7 @@ class CrashEnumerationTest {
             }
         }
 
-        /** Appends a record without a slot for each group, with a different text each time. */
+        /** For each group, appends a record that has no slot. The record's text differs each time. */
         void restate() throws StorageException {
             for (int group = 1; group <= GROUPS; group++) {
                 int number = last.appended().size();

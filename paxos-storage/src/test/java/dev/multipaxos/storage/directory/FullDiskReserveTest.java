@@ -41,7 +41,7 @@ class FullDiskReserveTest {
     }
 
     @Test
-    void the_manifest_is_replaced_many_times_while_all_released_space_is_taken() throws StorageException {
+    void the_manifest_is_replaced_many_times_while_another_program_takes_all_released_space() throws StorageException {
         try (FileStorage storage = started()) {
             for (int slot = 1; slot <= 30; slot++) {
                 fillDisk();
@@ -74,7 +74,8 @@ class FullDiskReserveTest {
     }
 
     @Test
-    void a_small_file_is_written_again_when_the_released_space_was_taken_first() throws StorageException {
+    void the_write_of_a_small_file_is_retried_if_another_program_takes_the_released_space_first()
+            throws StorageException {
         try (FileStorage storage = started()) {
             fillDisk();
             disk.beforeNextForce = this::fillDisk; // The next fsync comes right after the reserve is shortened.

@@ -80,7 +80,7 @@ class SegmentPreallocatorTest extends SmallSegments {
     void a_spare_is_durable_with_its_full_size_before_it_is_needed() throws Exception {
         write(1, 2);
         setFreeBytes(
-                // Leave no space for a reserve, because creating it would fsync the directory.
+                // Leave no space for the reserve file, because creating that file would fsync the directory.
                 SEGMENT_BYTES + DiskReserve.SMALL_BYTES);
         runBackgroundTasks();
         assertThat(disk.spares()).hasSize(1);

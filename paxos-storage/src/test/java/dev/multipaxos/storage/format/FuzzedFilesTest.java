@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
  * A fuzz target for {@code bin/nightly fuzz}. It tests the code that parses the small metadata files, and the code that
  * parses the headers of the large files. Each input is parsed both as a raw file and as a payload that has already
  * passed its checksum. Every build runs the seed inputs, and also the inputs that the fuzzer has found earlier. {@link
- * RotMatrixTest} covers corruption that a checksum detects.
+ * RotMatrixTest} tests the kinds of corruption that a checksum detects.
  */
 public final class FuzzedFilesTest {
 

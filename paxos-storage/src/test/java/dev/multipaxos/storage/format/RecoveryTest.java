@@ -371,7 +371,8 @@ class RecoveryTest {
     }
 
     @Test
-    void a_corrupt_record_loses_the_rest_of_its_batch_and_the_header_identifies_the_lost_slots() throws Exception {
+    void the_rest_of_a_batch_is_lost_after_a_corrupt_record_and_the_header_identifies_the_lost_slots()
+            throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         int second = borders(BATCHES).get(1);
         only(disk)[second + (int) RecordLayout.headerLength(3) + 50] ^= 1; // in the first of its two records
@@ -411,7 +412,7 @@ class RecoveryTest {
         assertThat(again.found).hasSize(6).endsWith(next);
     }
 
-    /** Only a trim removes corruption, and the active segment cannot be trimmed. */
+    /** Corrupt data is removed only by a trim, and the active segment cannot be trimmed. */
     @Test
     void a_start_seals_a_corrupt_last_segment_so_that_it_can_be_trimmed() throws Exception {
         MemoryDisk disk = new MemoryDisk();

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * message that states the file and the remedy. There is one exception. Recovery relies on marks, which are stored
  * journal positions below which all data was durable. If corruption removes the end of the last segment together with
  * all later marks, the journal returns to an earlier state. {@code docs/internals/storage.md} describes this exception,
- * and {@link Directory#expected} computes exactly which changed bytes cause it.
+ * and {@link Directory#expected} computes exactly which changes to the bytes fall under this exception.
  *
  * <p>{@code -Dstorage.enumeration=full} tries every byte of all directories.
  */
@@ -159,7 +159,7 @@ class RotMatrixTest {
         final SortedMap<String, SegmentHeader> headers = new TreeMap<>(); // of the segments in use
         private final Map<String, Integer> ends = new TreeMap<>(); // end offsets of the sealed segments
         private long durable; // the end position of the journal
-        int passed; // the number of starts that succeed only if the visitor tolerates corruption
+        int passed; // the number of starts that succeed only with a visitor that tolerates corruption
         String last = "";
 
         Directory(@Nullable Keys keys) {
@@ -333,8 +333,8 @@ class RotMatrixTest {
         }
 
         /**
-         * Recovery discards the first changed batch and all later batches, unless a mark that covers the change
-         * remains.
+         * Recovery discards the first changed batch and all later batches, unless an intact mark still covers the
+         * change.
          */
         private int expectedInLast(byte[] now, byte[] then, List<Integer> borders) {
             ByteBuffer bytes = records(last);

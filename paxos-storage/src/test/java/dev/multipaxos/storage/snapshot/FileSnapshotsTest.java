@@ -113,7 +113,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void an_open_old_snapshot_is_deleted_when_its_reader_closes_or_the_new_one_is_read_after_a_restart()
+    void a_replaced_snapshot_is_deleted_when_its_reader_closes_or_when_its_successor_is_read_after_a_restart()
             throws Exception {
         SnapshotStore.Id old = commit(storage, 1, 4, content(4, 100));
         SnapshotStore.Reader reader = Objects.requireNonNull(storage.snapshots().open(old));
@@ -336,7 +336,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void a_snapshot_that_proves_corrupt_once_it_is_readable_is_not_retried() throws Exception {
+    void a_snapshot_is_not_retried_if_it_becomes_readable_and_turns_out_to_be_corrupt() throws Exception {
         SnapshotStore.Id id = commit(storage, 1, 5, content(5, 100));
         disk.unreadable = only(files());
         disk.unreadableAt = 3;

@@ -119,7 +119,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         List<StoredRecord> written = write(started, GROUP, 1);
-        started.read(GROUP, 1, 10, Long.MAX_VALUE); // the reader now has a segment open that will be removed
+        started.read(GROUP, 1, 10, Long.MAX_VALUE); // the reader has now opened a segment that will be removed
         long from = started.storage().durablePosition();
         restate(started, GROUP);
         started.storage().trim(GROUP, last(written), from, 0);

@@ -72,7 +72,7 @@ record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body)
         assertEquals(expected.size(), found.size(), rule + ": the number of records");
     }
 
-    /** Asserts that the records that were found are a prefix of the records that were appended. */
+    /** Asserts that the list of found records is a prefix of the list of appended records. */
     static void assertPrefix(List<StoredRecord> found, List<StoredRecord> appended, String rule) {
         for (int i = 0; i < found.size(); i++) {
             if (i >= appended.size()) {

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds dependency edges for reads that found no value in a register. This class handles registers that had no value
- * during several intervals, so the result of a read does not show in which interval the read took place. The only
- * constraint is that the read cannot lie between a write and the next deletion. Trying every possible interval for
- * every read would take exponential time, so an edge is added only where the existing edges force it. As a result, the
- * check may miss an anomaly, but it never reports a false anomaly.
+ * during several intervals. For such a register, the result of a read does not show in which interval the read took
+ * place. The only constraint is that the read cannot lie between a write and the next deletion. Trying every possible
+ * interval for every read would take exponential time, so an edge is added only if it follows from the existing edges.
+ * As a result, the check may miss an anomaly, but it never reports a false anomaly.
  */
 final class AbsentReads {
 
@@ -46,7 +46,7 @@ final class AbsentReads {
     }
 
     /**
-     * Adds the edges that the existing edges force. The method builds a candidate order of the transactions and
+     * Adds the edges that follow from the existing edges. The method builds a candidate order of the transactions and
      * examines only the reads that this order does not explain. If the timestamps are correct, the order explains every
      * read.
      */

@@ -47,7 +47,7 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
         DUPLICATE("a duplicate"),
         /** A transaction misses its own earlier write, or sees its own later write. */
         OWN_WRITES("a read that contradicts the transaction's own writes"),
-        /** A read differs from the value that a replay in timestamp order produces. */
+        /** A read returns a different value than it does when the history is replayed in timestamp order. */
         WRONG_READ("a read that the timestamps do not explain"),
         /**
          * Two transactions that both write have the same timestamp, and one of them writes a key that the other reads

@@ -31,7 +31,7 @@ final class Candidates<C, R extends @Nullable Object> {
 
     // Three lists of the operations that are not yet in the order. The first holds the numbers of the required
     // operations, and the second holds their ranks by return time. The third holds the numbers of the optional
-    // operations, each reduced by `must`.
+    // operations, each minus `must` (the number of required operations).
     private final Chain requiredLeft;
     private final Chain openReturns;
     private final Chain optionalLeft;
@@ -158,7 +158,7 @@ final class Candidates<C, R extends @Nullable Object> {
 
     /**
      * {@return whether placing the given operation next might rule out an optional operation, because the optional
-     * operation could only come earlier}
+     * operation would have to precede the given operation}
      */
     boolean excludes(int number) {
         long call = operations.get(number).invokedAt();

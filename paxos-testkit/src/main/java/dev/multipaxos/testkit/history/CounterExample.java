@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shrinks a non-linearizable history to a readable size without introducing false violations. The history is cut at the
- * earliest time at which an operation returns and no order can explain the results so far. Then as many operations as
- * possible are <i>excused</i>. The result of an excused operation is ignored, and the search may assume either that the
+ * first return of an operation after which no order can explain the results so far. Then as many operations as possible
+ * are <i>excused</i>. The result of an excused operation is ignored, and the search may assume either that the
  * operation was executed before it returned or that it was never executed. Excusing an operation can only permit more
  * orders, so it cannot create a violation.
  *
@@ -110,9 +110,9 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     // ---- minimization ----
 
     /**
-     * Excuses as many operations as possible. The first pass keeps the operations that returned nearest to {@code end},
-     * using as few as still show the violation. The second pass tries to excuse chunks of the kept operations, and
-     * halves the chunk size until each chunk is a single operation.
+     * Excuses as many operations as possible. The first pass keeps the operations that returned nearest to {@code end}.
+     * It doubles their number until they show the violation. The second pass tries to excuse chunks of the kept
+     * operations, and halves the chunk size until each chunk is a single operation.
      */
     private void excuse() {
         List<Operation<C, R>> nearest = nearest();
@@ -130,7 +130,8 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
                 if (isImpossible(left)) {
                     blamed = left;
                 } else {
-                    from += size; // Excusing more operations later cannot make this chunk unnecessary.
+                    // This chunk is needed to show the violation, even if more operations are excused later.
+                    from += size;
                 }
             }
         }

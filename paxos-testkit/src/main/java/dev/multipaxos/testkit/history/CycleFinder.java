@@ -73,9 +73,9 @@ final class CycleFinder {
     }
 
     /**
-     * Returns the shortest cycle that is found within the step limit. The first search that can follow an edge out of
-     * its start node always finds a cycle within the limit. The exception is a search for a cycle with exactly one
-     * anti-dependency, which may find no cycle.
+     * Returns the shortest cycle that is found within the step limit. A cycle is always found within the limit, by the
+     * first search that can follow an edge out of its start node. The exception is a search for a cycle with exactly
+     * one anti-dependency, which may find no cycle.
      */
     private List<DependencyEdge> shortest() {
         Deque<Integer> starts = new ArrayDeque<>();

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a history without trusting the order that the database claims. The method follows Elle, the checker by
+ * Checks a history without trusting the order that the database claims. The approach follows Elle, the checker by
  * Kingsbury and Alvaro. The check builds a graph of the transactions. Some edges come from the reads and writes of each
  * key, and others come from the times at which the transactions ran. Any cycle in the graph is an anomaly.
  */
@@ -62,7 +62,7 @@ final class Dependencies {
 
     /**
      * Adds the time edges. The end of each transaction is represented by a junction, which is an auxiliary node of the
-     * graph. The junction has an edge to the junction of the next transaction to end. It also has an edge to each
+     * graph. The junction has an edge to the junction of the transaction that ends next. It also has an edge to each
      * transaction that begins between those two ends. The graph therefore needs three time edges per transaction.
      */
     private static void addTimeEdges(IndexedHistory history, Graph graph, Order order) {

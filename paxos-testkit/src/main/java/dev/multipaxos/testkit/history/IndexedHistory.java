@@ -26,7 +26,8 @@ final class IndexedHistory {
     private final boolean valuesMayRepeat;
     private final Map<Object, KeyHistory> keys = new LinkedHashMap<>();
     private final boolean[] writes;
-    private final boolean[] counts; // the transaction committed, or a transaction that counts read one of its writes
+    // the transaction committed, or one of its writes was read by a transaction that counts
+    private final boolean[] counts;
 
     static IndexedHistory unique(List<? extends Transaction<?, ?>> history) {
         return new IndexedHistory(history, false);
@@ -93,8 +94,8 @@ final class IndexedHistory {
     }
 
     /**
-     * Marks transactions as having taken effect. The reads of these transactions are then valid, so the transactions
-     * whose writes they read must also have taken effect, and are marked too.
+     * Marks transactions as having taken effect. The reads of these transactions are then valid. If such a read
+     * returned another transaction's write, that writer must also have taken effect, and is marked too.
      */
     void count(List<Integer> tookEffect) {
         tookEffect.forEach(t -> counts[t] = true);

@@ -8,10 +8,10 @@ import java.util.Map;
 
 /**
  * Records the log position at which each command was executed and each read ran. The {@link WitnessChecker} checks a
- * history against these positions. A position consists of a slot and an index within that slot's batch. Duplicate
- * reports count only once. Every replica may therefore report every command that it executes, in any order, and may
- * report the command again after a restart. Do not report commands that are in the log but were <i>not</i> executed,
- * such as a retried command that the client session recognized as a duplicate.
+ * history against these positions. A position consists of a slot and an index within that slot's batch. A position that
+ * is reported several times is recorded only once. Every replica may therefore report every command that it executes,
+ * in any order, and may report the command again after a restart. Do not report commands that are in the log but were
+ * <i>not</i> executed, such as a retried command that the client session recognized as a duplicate.
  *
  * <p>Not thread-safe.
  */
@@ -73,8 +73,8 @@ public final class LogWitness {
     }
 
     /**
-     * Records that a read saw the state after a slot. If a read is retried, the last attempt counts, because it
-     * produced the result.
+     * Records that a read saw the state after a slot. If a read is retried, the position of the last attempt is used,
+     * because that attempt produced the result.
      *
      * @param id the operation id
      * @param slot the last executed slot, or 0 if there is none

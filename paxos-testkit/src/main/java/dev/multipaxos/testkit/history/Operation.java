@@ -46,7 +46,7 @@ public record Operation<C, R extends @Nullable Object>(
         return outcome instanceof Outcome.Answered;
     }
 
-    /** {@return whether the operation was definitely executed before it returned, with a known or unknown result} */
+    /** {@return whether the operation was definitely executed before it returned} Its result may be unknown. */
     public boolean isExecuted() {
         return isAnswered() || outcome instanceof Outcome.Executed;
     }

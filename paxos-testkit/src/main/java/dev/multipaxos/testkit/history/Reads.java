@@ -8,10 +8,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the commands that appear to be reads, because a {@link Search} has never seen them change a state. If a read's
- * recorded result matches the current state, the search can place the read in the order immediately and need not try
- * alternatives. The search takes this shortcut without proof that the command is a read. If the search finds no order,
- * it must therefore verify that these commands leave every visited state unchanged.
+ * Tracks the commands that appear to be reads. A command appears to be a read if a {@link Search} has never seen it
+ * change a state. If a read's recorded result matches the current state, the search can place the read in the order
+ * immediately and need not try alternatives. The search takes this shortcut without proof that the command is a read.
+ * If the search finds no order, it must therefore verify that these commands leave every visited state unchanged.
  */
 final class Reads<C> {
 

@@ -24,7 +24,7 @@ final class Replay {
         Object value;
 
         int writer = -1; // the last writer
-        int reader = -1; // of the writing transactions that read this key, the first with the latest timestamp
+        int reader = -1; // the latest writing transaction that read this key; if timestamps are equal, the first one
     }
 
     private final IndexedHistory history;
@@ -124,8 +124,8 @@ final class Replay {
 
     /**
      * Looks for a deletion that explains why a read found no value. Only deletions by transactions of unknown outcome
-     * are considered. A deletion leaves no value that would identify its transaction. If several deletions could
-     * explain the read, none of them is therefore known to have taken effect.
+     * are considered. A deletion leaves no value that would identify its transaction. Therefore, if several deletions
+     * could explain the read, none of them is known to have taken effect.
      */
     private boolean findDeleter(int reader, KeyHistory key, Cell cell) {
         if (cell.writer == reader) {

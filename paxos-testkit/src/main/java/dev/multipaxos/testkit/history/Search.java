@@ -148,7 +148,7 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
         }
     }
 
-    /** Backtracks from an operation whose result matched but that led to a dead end. */
+    /** Backtracks from an operation that led to a dead end although its result matched. */
     private void failed(Junction<S> here, S after) {
         candidates.putBack(here.next);
         boolean wasRead = Objects.equals(here.way().state, after)
@@ -227,7 +227,7 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns the earliest time at which an operation returns and no order can explain the results so far. The value is
+     * Returns the time of the first response after which no order can explain the results so far. The value is
      * meaningful only if the search found that no order exists. Operations that were invoked after this time are
      * irrelevant to the violation.
      */

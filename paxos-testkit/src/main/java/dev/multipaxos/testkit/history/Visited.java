@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class Visited<S extends @Nullable Object> {
 
     /**
-     * The maximum number of stored sets of optional operations with which a new set is compared. More comparisons cost
+     * A new set of optional operations is compared with at most this many stored sets. More comparisons cost
      * more time than they save.
      */
     private static final int COMPARED_MAX = 30;

@@ -51,9 +51,9 @@ public final class ClusterSimulation {
     }
 
     /**
-     * Sets the available faults. Each seed selects a few of them, or none.
+     * Sets the available faults. Each run uses a few of them, or none, depending on its seed.
      *
-     * @param faults the only faults that a seed may select. If none are given, no fault is injected before the end of
+     * @param faults the only faults that a run may use. If none are given, no fault is injected before the end of
      *     the run.
      * @return this
      */
@@ -80,7 +80,7 @@ public final class ClusterSimulation {
      * Replaces the whole configuration, for instance with a configuration that was copied from a failure message
      * ({@link SimulationConfig#parse}).
      *
-     * @param config the options that a seed selects from
+     * @param config the options from which each run's settings are drawn
      * @return this
      */
     public ClusterSimulation config(SimulationConfig config) {

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *
  * <p>Each seed is a separate test in the report, so you can see which seeds fail and rerun a single seed from an IDE. A
  * failure message is one line that contains the seed, the violation, and instructions for replaying the run. After
- * {@link #failuresMax} seeds have failed, the rest are skipped, because a bug that breaks one seed usually breaks most
- * seeds.
+ * {@link #failuresMax} seeds have failed, the rest are skipped, because a bug that appears with one seed usually
+ * appears with most seeds.
  *
  * <p>The following properties override the annotation. They are JUnit configuration parameters, so by default you can
  * set them as system properties:
@@ -32,9 +32,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * first seed, or {@code fresh} to choose the first seed at random <tr><td>{@code multipaxos.simulation.events}<td>the
  * number of events per seed </table>
  *
- * <p>A seed produces a different run when this library, the workload or the numeric settings change. A seed that found
- * a bug is therefore not a regression test. Instead, write a test that reproduces the scenario that the failure message
- * describes.
+ * <p>A seed produces a different run when this library, the workload or the numeric settings change. A seed that once
+ * exposed a bug therefore cannot serve as a regression test. Instead, write a test that reproduces the scenario that
+ * the failure message describes.
  */
 @Documented
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
@@ -43,14 +43,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ClusterTestExtension.class)
 public @interface ClusterTest {
 
-    /** {@return the number of seeds; a seed of 5,000 events takes a few hundredths of a second} */
+    /** {@return the number of seeds; a run of 5,000 events takes a few hundredths of a second} */
     int seeds() default 50;
 
     /** {@return the first seed; the others follow consecutively} */
     long first() default 1;
 
     /**
-     * {@return the number of events that each seed runs while faults are enabled; after these events, the faults are
+     * {@return the number of events in each run while faults are enabled; after these events, the faults are
      * repaired and the cluster must make progress}
      */
     long events() default 5_000;

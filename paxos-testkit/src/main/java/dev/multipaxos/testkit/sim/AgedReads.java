@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Issues bounded-staleness reads and bookmark reads, and checks that each read is fresh enough. The check uses the
  * simulation's true time, and the highest slot that any node had executed at each point in that time. These reads
- * return only the number of the slot after which they ran. Checking the results of queries is left to the other
+ * return only the number of the slot after which they ran. The results of queries are checked only for the other
  * simulated clients.
  */
 final class AgedReads {

@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Injects faults at random intervals, and repairs them after a while. Only the faults that the seed selected are
- * injected. One injection is called a <i>strike</i>.
+ * Injects faults at random intervals, and repairs them after a while. Only the faults that were selected for the run
+ * are injected. One injection is called a <i>strike</i>.
  */
 final class Chaos {
 
@@ -112,7 +112,7 @@ final class Chaos {
         return strikes;
     }
 
-    /** Schedules the next strike, if the seed selected any fault that is injected at a point in time. */
+    /** Schedules the next strike, if any of the run's faults is injected at a point in time. */
     void plan() {
         if (!drawn.isEmpty()) {
             simulation.later(schedule.nextInt(2 * swarm.chaosMicros()), this::strike);
@@ -369,8 +369,8 @@ final class Chaos {
 
     /**
      * Fills a node's disk and keeps it full for a long time. The disk may therefore still be full when the node starts,
-     * or when the node creates a journal segment. Often a little space is left, because the node should notice the
-     * shortage before a write fails.
+     * or when the node creates a journal segment. The method often leaves a little free space, to test that the node
+     * notices the shortage before a write fails.
      */
     private void fillDisk(SimulatedNode node) {
         if (random.nextBoolean()) {
@@ -382,9 +382,9 @@ final class Chaos {
 
     /**
      * Corrupts a disk, either immediately or in one of its next writes. If corrupting another disk would leave too many
-     * disks corrupt, this method picks a disk that is already corrupt. Often the node then loses power, which exposes
-     * the corruption. No disk is corrupted until bootstrap is complete, because bootstrap needs more nodes than normal
-     * operation does.
+     * disks corrupt, this method picks a disk that is already corrupt. Often the node then loses power, so that it
+     * encounters the corruption when it restarts. No disk is corrupted until bootstrap is complete, because bootstrap
+     * needs more nodes than normal operation does.
      */
     private void damage(Fault fault, SimulatedNode drawn) {
         boolean founded = simulation.nodes().stream().allMatch(SimulatedNode::isConfirmed);

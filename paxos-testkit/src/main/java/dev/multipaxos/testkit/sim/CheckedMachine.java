@@ -16,14 +16,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the workload's state machine and checks it against the contract of {@link StateMachine}. A wrapper serves one
- * run of a node, from a start to the next stop or crash. The wrapper periodically takes a snapshot and replaces the
+ * Wraps the workload's state machine and checks it against the contract of {@link StateMachine}. A wrapper is used for
+ * one run of a node, from a start to the next stop or crash. The wrapper periodically takes a snapshot and replaces the
  * state machine with an instance restored from that snapshot. This replacement exposes any state that the snapshot
  * omits.
  */
 final class CheckedMachine<C, R extends @Nullable Object> implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
 
-    private static final int TRIALS = 32; // test a snapshot after one in this many slots
+    private static final int TRIALS = 32; // on average, test a snapshot once in this many slots
     private static final int SMALL_BYTES = 1_024; // states up to this size are compared after every slot and query
     private static final int COMPARED = 16; // Larger states are compared once in this many slots or queries.
 

@@ -11,12 +11,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a workload's durable state machine against the contract of {@link DurableStateMachine}. An instance serves one
- * run of a node, from a start to the next stop or crash.
+ * Checks a workload's durable state machine against the contract of {@link DurableStateMachine}. An instance is used
+ * for one run of a node, from a start to the next stop or crash.
  */
 final class CheckedStore {
 
-    // After one in this many slots, the store is saved as a state that a power loss can roll back to.
+    // On average once in this many slots, the store's state is saved. A power loss can roll the store back to a saved
+    // state.
     private static final int REMEMBERED = 16;
 
     private final GuardedWorkload<?, ?> workload;
@@ -69,7 +70,10 @@ final class CheckedStore {
         durableSlot();
     }
 
-    /** Called between slots. Occasionally saves the store as a state that a power loss can roll back to. */
+    /**
+     * Called between slots. Occasionally saves the store's state, so that a power loss can roll the store back to that
+     * state.
+     */
     void remember() {
         if (random.nextInt(REMEMBERED) == 0) {
             store.remember();

@@ -41,7 +41,8 @@ final class DurableFacts {
     // If a record lies before this index and belongs to no slot, it has been appended again and is obsolete.
     private int restated;
     private final Map<Integer, PeerStorageRecord> pinned =
-            // For each peer: the journal's record of that peer with the highest boot count (number of starts).
+            // For each peer: of the journal's records about that peer, the record with the highest boot count (number
+            // of starts).
             new TreeMap<>();
     // by slot: whether the journal has held a value for the slot since the node last started
     private final BitSet valued = new BitSet();
@@ -89,9 +90,9 @@ final class DurableFacts {
 
     /**
      * Called before the node records that a snapshot up to this slot is installed. The snapshot must be on disk now, or
-     * must have been on disk when the install was first recorded. The check is made at this point because the snapshot
-     * may be corrupted before the install record is durable. If the power fails while the record's fsync is in flight,
-     * recovery may still find the record.
+     * must have been on disk when the install was first recorded. The check cannot wait until the install record is
+     * durable, because the snapshot may be corrupted in the meantime. If the power fails while the record's fsync is in
+     * flight, recovery may still find the record.
      */
     void checkInstalled(long slot) {
         check(
@@ -157,8 +158,8 @@ final class DurableFacts {
     }
 
     /**
-     * {@return the journal's record of the given peer with the highest boot count, or null if the journal has no record
-     * of the peer}
+     * {@return the record that holds the given peer's highest boot count, or null if the journal has no record of the
+     * peer}
      */
     @Nullable
     PeerStorageRecord peerStorageRecord(int other) {

@@ -27,7 +27,7 @@ final class ExecutionTimes {
         calls.put(id, new Moment(place(at, index), at.slot(), at.logTime(), at.session()));
     }
 
-    /** Records a query that ran after a slot. If the query is retried, the last run counts. */
+    /** Records a query that ran after a slot. If the query is retried, the position of the last attempt is used. */
     void read(long id, Context at) {
         executed(id, at, AFTER_ALL);
     }

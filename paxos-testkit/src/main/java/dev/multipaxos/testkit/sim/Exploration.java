@@ -9,9 +9,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs consecutive seeds until enough seeds have passed or a seed fails. Each seed runs on a single thread. The
- * reported failure does not depend on the number of threads, because seeds are assigned in order and the failing seed
- * with the lowest index is reported.
+ * Runs simulations with consecutive seeds until enough runs have passed or one run fails. Each run uses a single
+ * thread. The reported failure does not depend on the number of threads, because seeds are assigned in order and the
+ * failing seed with the lowest index is reported.
  */
 final class Exploration {
 

@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 /**
- * The faults that a {@link Simulation} can inject. Each seed selects only a few faults, because frequent faults mask
+ * The faults that a {@link Simulation} can inject. Each run uses only a few faults, because frequent faults mask
  * rare faults.
  */
 public enum Fault {
@@ -88,7 +88,7 @@ public enum Fault {
     SLOW_DISK,
     /** The state machine is slower than the log. */
     SLOW_STATE_MACHINE,
-    /** A process is paused for a while without noticing. */
+    /** A process is paused for a while and does not notice the pause. */
     PAUSE,
     /** Clocks run at different rates. */
     DRIFT,
@@ -117,8 +117,8 @@ public enum Fault {
      */
     FOREIGN_DIRECTORY,
     /**
-     * A joining node runs an earlier version and holds the state of another cluster. It announces that state and offers
-     * it to other nodes. No node may accept that state.
+     * A joining node runs an earlier library version and holds the state of another cluster. It announces that state
+     * and offers it to other nodes. No node may accept that state.
      */
     FOREIGN_JOINER;
 

@@ -9,11 +9,11 @@ import java.util.SplittableRandom;
  * The content of one simulated file: the bytes that a reader sees, the synced bytes, and the places where the disk
  * silently holds other data.
  *
- * <p><b>Where corruption is injected.</b> If the last batch of a journal is corrupted before any later record of the
- * durable position has been written, recovery cannot distinguish the corruption from a torn write at the end of the
- * journal ({@code docs/internals/storage.md}, Limits). The simulation therefore corrupts a journal only at positions
- * before the last synced batch. The header of that batch then follows the corrupted data. Every such corruption must be
- * detected.
+ * <p><b>Where corruption is injected.</b> The last batch of a journal may be corrupted before any later write has
+ * recorded that the batch is durable. Recovery then cannot distinguish the corruption from a torn write at the end of
+ * the journal ({@code docs/internals/storage.md}, Limits). The simulation therefore corrupts a journal only at
+ * positions before the last synced batch. The header of that batch then follows the corrupted data. Every such
+ * corruption must be detected.
  */
 final class FileContent {
     static final int SECTOR_BYTES = 512;
@@ -156,8 +156,8 @@ final class FileContent {
     }
 
     /**
-     * Simulates a power loss. Each sector independently keeps a random prefix of the unsynced writes, and so does the
-     * file size. Corruption that the page cache was hiding then becomes visible.
+     * Simulates a power loss. Each sector independently keeps a random prefix of the unsynced writes. The file size
+     * also reflects a random prefix of those writes. Corruption that the page cache was hiding then becomes visible.
      */
     void losePower(SplittableRandom random, int sectorBytes) {
         if (unforced.isEmpty() && hidden.isEmpty() && !lied) {
@@ -202,7 +202,7 @@ final class FileContent {
         unforced.clear();
     }
 
-    /** {@return a copy that holds the content that the disk would actually have if all unsynced writes were flushed} */
+    /** {@return a copy of the file as it would actually be on disk if all unsynced writes were flushed} */
     FileContent onDisk() {
         FileContent onDisk = copy();
         onDisk.force();

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  *
  * <p>A peer that restarts remembers only part of what it had observed about another node's disk. The simulation
  * therefore uses a copy of a disk only when the copy is old enough for the peers to detect it from their durable
- * records. A copy may still be admitted if it restarts often enough, or if it meets a peer whose disk has lost those
+ * records. Even so, a copy may be admitted if it restarts often enough, or if it meets a peer whose disk has lost those
  * records. The simulated operator then stops the copy before the copy sends any message.
  */
 final class ImpostorFaults {
@@ -231,8 +231,8 @@ final class ImpostorFaults {
     // ---- healing ----
 
     /**
-     * Starts each impostor that has not been refused yet. The impostor keeps running only if at least one of the given
-     * nodes is required to refuse it.
+     * Starts each impostor that has not been refused yet. The impostor is stopped again unless at least one of the
+     * given nodes is required to refuse it.
      */
     void restartImpostors(List<SimulatedNode> back) {
         for (SimulatedNode node : all()) {

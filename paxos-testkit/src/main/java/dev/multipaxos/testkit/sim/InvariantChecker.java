@@ -37,9 +37,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class InvariantChecker {
 
-    private static final int PLACE_BITS = 20; // for the index of a command in its slot
+    private static final int PLACE_BITS = 20; // the bits that hold the index of a command in its slot
 
-    /** The value that one ballot proposed in one slot, and a bit for each node that has durably voted for it. */
+    /**
+     * The value that was proposed in one slot at one ballot, and a bit for each node that has durably voted for that
+     * value.
+     */
     private static final class Proposal {
         final Ballot ballot;
         final Value value;
@@ -244,8 +247,8 @@ final class InvariantChecker {
     // ---- disks ----
 
     /**
-     * Checks a record that became durable. A disk's promises only increase, and all votes for one slot and ballot have
-     * the same value.
+     * Checks a record that became durable. The ballot that a disk records as promised must never decrease, and all
+     * votes for one slot and ballot must have the same value.
      */
     void durable(DurableFacts facts, Record record) {
         disks.put(facts.node(), facts);
@@ -559,7 +562,7 @@ final class InvariantChecker {
     /**
      * Checks a node that considers a slot chosen. {@code ballot} is the node's own ballot, or zero if the node has
      * none. The check applies if the node proposed a value in that slot at that ballot, and no node knew earlier that
-     * the slot was chosen. The node must then have counted a quorum of votes at exactly that ballot.
+     * the slot was chosen. In that case, a phase-2 quorum must have voted at exactly that ballot.
      */
     void counted(int node, long number, Ballot ballot) {
         Proposal own = number > executed ? slot(number).at(ballot) : null;

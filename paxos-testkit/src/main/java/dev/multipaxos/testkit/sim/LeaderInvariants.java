@@ -29,8 +29,9 @@ final class LeaderInvariants {
 
     /**
      * Checks that while one node holds a lease, no other node leads with a higher ballot. There is one exception: the
-     * other leader may have been elected by an old configuration, which the lease holder knows has been replaced. Until
-     * the new configuration also elects that leader, the leader can only choose values that are already chosen.
+     * other leader may have been elected by an old configuration, provided that the lease holder already knows the new
+     * configuration. Until the new configuration also elects that leader, the leader can only choose values that are
+     * already chosen.
      */
     static void mustNotLeadBesides(SimulatedNode node, SimulatedNode holder) {
         check(

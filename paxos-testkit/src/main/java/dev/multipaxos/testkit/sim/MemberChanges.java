@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class MemberChanges {
 
     /**
-     * A leader drops a change that is no longer being requested. This is the time within which the leader does so, even
-     * if its clock is slow.
+     * When a change is no longer being requested, the leader drops the change within this time, even if the leader's
+     * clock is slow.
      */
     static final long FORGOTTEN_MICROS = 3_500_000;
 

@@ -39,7 +39,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     private int ended; // the number of commands of any kind that have completed in this slot
     private long hash;
     private boolean restored; // whether a snapshot was restored in this incarnation
-    private boolean applied; // whether the last command ran, instead of being deduplicated
+    private boolean applied; // whether the last command ran, instead of being skipped as a duplicate
     private boolean openedSession;
     private final boolean usesEvents;
     private boolean fired; // whether a timer fired in this slot

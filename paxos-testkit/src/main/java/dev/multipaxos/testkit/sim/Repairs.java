@@ -5,8 +5,9 @@ import java.util.List;
 
 /**
  * Handles corrupted disks when a cluster is healed, that is, when fault injection ends. The nodes with corrupted disks
- * are restarted first, so corruption is detected before any progress is required. A node that reports the corruption
- * and stops has to be replaced. A node that continues must recover the lost data from its peers and repair its disk.
+ * are restarted first, so that the corruption is detected before the cluster is required to make progress. A node that
+ * reports the corruption and stops has to be replaced. A node that continues must recover the lost data from its peers
+ * and repair its disk.
  */
 final class Repairs {
     private final List<SimulatedNode> sound = new ArrayList<>();

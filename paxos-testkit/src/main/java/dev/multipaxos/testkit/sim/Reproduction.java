@@ -4,7 +4,7 @@ package dev.multipaxos.testkit.sim;
  * The three inputs that fully determine a run.
  *
  * @param seed the source of all random choices
- * @param config the options that the seed chooses from
+ * @param config the options from which the run makes its random choices
  * @param events the number of events during which faults are injected
  */
 public record Reproduction(long seed, SimulationConfig config, long events) {

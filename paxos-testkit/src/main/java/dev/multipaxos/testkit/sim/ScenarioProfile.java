@@ -7,20 +7,20 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * A scenario that some seeds focus on. Each scenario needs a combination of conditions that independent random choices
- * would rarely produce.
+ * A scenario on which a simulation run can focus. Each scenario needs a combination of conditions that independent
+ * random choices would rarely produce.
  */
 enum ScenarioProfile {
     /** No particular scenario. */
     NONE(List.of(), List.of()),
     /**
-     * A node returns and finds that the slots it missed have been trimmed from the log. It needs a slow snapshot
-     * transfer from a node that is still running.
+     * A node returns and finds that the slots it missed have been trimmed from the log. The returning node therefore
+     * needs a snapshot from a node that is still running, and the transfer is slow.
      */
     TRANSFERS(
             List.of(Fault.KILL, Fault.POWER_LOSS, Fault.PAUSE, Fault.PARTITION, Fault.LEADER_CUT_OFF),
             List.of(Fault.LOSS, Fault.CLOG, Fault.ONE_WAY_CUT, Fault.READ_ERROR)),
-    /** Disks are corrupted, and the corruption is exposed soon. */
+    /** Disks are corrupted, and the nodes are likely to read the corrupted data soon afterwards. */
     DAMAGE(
             List.of(Fault.ROT, Fault.LOST_WRITE, Fault.MISDIRECTED_WRITE),
             List.of(Fault.POWER_LOSS, Fault.PARTITION, Fault.LEADER_CUT_OFF)),
@@ -41,7 +41,7 @@ enum ScenarioProfile {
     }
 
     /**
-     * Chooses a scenario. If the cluster can tolerate a missing node, three in four seeds get a scenario other than
+     * Chooses a scenario. If the cluster can tolerate a missing node, three in four runs get a scenario other than
      * {@link #NONE}.
      */
     static ScenarioProfile draw(SplittableRandom random, boolean mayMiss) {
@@ -66,7 +66,7 @@ enum ScenarioProfile {
         return this == TRANSFERS || this == DAMAGE;
     }
 
-    /** {@return a number n, meaning that one in n seeds repeatedly isolates the current leader} */
+    /** {@return a number n, meaning that the current leader is repeatedly isolated in one of every n runs} */
     int duelsEvery() {
         return this == TRANSFERS ? 2 : 4;
     }

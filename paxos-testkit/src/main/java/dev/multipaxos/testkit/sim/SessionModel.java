@@ -74,7 +74,7 @@ final class SessionModel {
 
     private static final class Session {
         long usedAtMillis;
-        long usedAsNumber; // the number of this session's last use; the uses of all sessions are numbered in order
+        long usedAsNumber; // the value of a global counter of session uses when this session was last used
         long floor = 1;
         // by sequence number; commands below `floor` were acknowledged and are dropped
         final TreeMap<Long, Due> executed = new TreeMap<>();

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An in-memory directory that tracks all changes since the last fsync, so that any part of those changes can survive a
  * power loss. Of the changes to the directory itself, either a prefix survives, as in a journaling file system, or an
- * arbitrary subset survives. Each sector of a file may be left in the state that it had after any one of the writes to
- * that sector. Killing the process does not change the contents, and unsynced changes remain unsynced.
+ * arbitrary subset survives. A power loss may leave each sector of a file in the state that the sector had after any
+ * one of the writes to it. Killing the process does not change the contents, and unsynced changes remain unsynced.
  *
  * <p>The disk can <i>fail</i> and report an error, or be silently <i>corrupted</i>. The storage must detect corruption
  * no later than the node's next start.
@@ -57,7 +57,7 @@ final class SimulatedDisk implements Disk {
     // Corruption.
     private @Nullable SplittableRandom losesNextWrite;
     private boolean misdirects; // whether the lost write lands elsewhere
-    private boolean shows; // whether the power fails as soon as later data is durable
+    private boolean shows; // whether the power fails as soon as data after the lost write is durable
     private int showsIn; // the number of fsyncs between the lost write and that power loss
     private boolean damaged;
     private boolean found;
@@ -86,7 +86,7 @@ final class SimulatedDisk implements Disk {
         powerLostAfterRename = operations;
     }
 
-    /** Enables the disk faults that the seed selected. */
+    /** Enables the disk faults that were selected for this run. */
     void behave(Swarm swarm, SplittableRandom random) {
         shortWrites = swarm.has(Fault.SHORT_WRITE) ? random.split() : null;
         namesInAnyOrder = swarm.has(Fault.REORDERED_NAMES);
@@ -195,8 +195,8 @@ final class SimulatedDisk implements Disk {
     }
 
     /**
-     * Ensures that the write that the disk loses is a journal write. The power is then cut as soon as enough later data
-     * is durable that the storage is required to detect the missing write.
+     * Restricts the next lost write to journal writes, and schedules a power loss after that write. Once enough later
+     * data is durable, the storage is required to detect the missing write. The power is cut at that moment.
      */
     void losePowerWhenMarked() {
         shows = true;

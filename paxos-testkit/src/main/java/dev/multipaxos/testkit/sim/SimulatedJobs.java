@@ -207,8 +207,8 @@ final class SimulatedJobs {
     // ---- scrubbing ----
 
     /**
-     * Schedules a scrubber step. Pauses are short within a round and long between rounds, so the scrubber is as slow as
-     * on a real node.
+     * Schedules a scrubber step. Pauses are short within a round and long between rounds. The pauses make the scrubber
+     * as slow as on a real node.
      */
     private void planScrub(int pauseMicros) {
         after(1L + random.nextInt(pauseMicros), Event.Kind.SCRUB, () -> {

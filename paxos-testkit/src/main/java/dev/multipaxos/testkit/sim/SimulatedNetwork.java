@@ -57,7 +57,8 @@ final class SimulatedNetwork {
     private final int[][] admitted; // by sender, receiver: the receiver's incarnation that admitted the sender
     private final long[] cloggedUntil; // by node
     private final List<@Nullable Late> late = new ArrayList<>(); // by node
-    private final List<Runnable> held = new ArrayList<>(); // tasks that resend the frames held by a clog
+    // tasks that resend the frames that were held back for a clogged node
+    private final List<Runnable> held = new ArrayList<>();
     private long lastConnection; // the id of the latest client connection
 
     SimulatedNetwork(Simulation simulation, Swarm swarm, SplittableRandom random) {
@@ -114,7 +115,10 @@ final class SimulatedNetwork {
         all.forEach(Runnable::run);
     }
 
-    /** Restores all cut links, unclogs all nodes, and resends the frames that the clogs held back. */
+    /**
+     * Restores all cut links and unclogs all nodes. A clogged node's incoming and outgoing frames were held back, and
+     * are now resent.
+     */
     void heal() {
         for (boolean[] from : cut) {
             Arrays.fill(from, false);
@@ -404,8 +408,8 @@ final class SimulatedNetwork {
     }
 
     /**
-     * Feeds a corrupted frame to the codec. The checksum normally filters such frames, but the codec must survive one
-     * that gets through.
+     * Feeds a corrupted frame to the codec. The checksum normally filters out such frames, but the codec must survive
+     * one that gets through.
      */
     private void decodeGarbage(int to, Bytes frame) {
         try {

@@ -62,7 +62,7 @@ final class SimulatedNode {
 
     private @Nullable SimulatedJobs jobs; // the jobs of this incarnation
     private boolean hasReasonToLead; // as of the end of the last turn (event loop iteration)
-    private boolean confirmed; // whether its storage was seen to be confirmed in any incarnation
+    private boolean confirmed; // whether any incarnation was seen to be confirmed; see isConfirmed()
     private boolean lost; // stopped permanently because its disk is corrupted
     private boolean startedWithLoss;
     private @Nullable Impostor stranger; // null unless an impostor has replaced the node
@@ -486,8 +486,8 @@ final class SimulatedNode {
         simulation.foreignState().checkProgress(this);
         check(!(replica.isLeader() && swarm.isWitness(id)), () -> "witness: " + this + " leads");
         boolean hadReason = hasReasonToLead;
-        // A node with a full disk may lead only if it is required to lead or is transferring leadership. Such a reason
-        // still counts for one turn after it has ended.
+        // A node with a full disk may lead only if it is required to lead or is transferring leadership. After such a
+        // reason ceases to apply, the node may still lead for one more turn.
         hasReasonToLead = replica.register().mustLead(id) || replica.isHandingOver();
         if (replica.isLeader()) {
             check(

@@ -18,12 +18,12 @@ import java.util.function.LongConsumer;
 
 /**
  * Inserts the invariant checker and a test's fault hooks between the components of a node, and supplies the parameters
- * that the seed chose.
+ * that were chosen at random for the run.
  */
 final class SimulatedWiring implements Wiring {
 
-    // Both limits include a margin of 500 ms, because this class notices only after a delay that a snapshot has
-    // advanced the log time.
+    // Both limits include a margin of 500 ms, because a snapshot may advance the log time, and this class notices the
+    // advance only after a delay.
     private static final long STAMP_AHEAD_MILLIS = 5_000 + 500;
     private static final long STAMP_AHEAD_RENEWED_MILLIS = 30_000 + 500;
     private static final long STAMP_SLEW = 100;

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Simulation {
 
-    private static final int BLIND_SEARCHES = 8; // one in this many seeds searches for a linearization without the log
+    // one run in this many also searches for a linearization without using the log
+    private static final int BLIND_SEARCHES = 8;
     /**
      * Extra time that is allowed for the repair of a disk. A repair waits while a snapshot transfer is in progress, and
      * for 30 s after the transfer. Those 30 s are measured on a clock that runs fifty times as fast as the simulation.
@@ -68,7 +69,7 @@ public final class Simulation {
      * Creates a simulation with a random cluster and random faults.
      *
      * @param seed the source of all random choices
-     * @param config the options that the seed chooses from
+     * @param config the options from which the run makes its random choices
      */
     public Simulation(long seed, SimulationConfig config) {
         this(seed, config, new Registers());
@@ -78,7 +79,7 @@ public final class Simulation {
      * Creates a simulation of the caller's workload, with a random cluster and random faults.
      *
      * @param seed the source of all random choices
-     * @param config the options that the seed chooses from
+     * @param config the options from which the run makes its random choices
      * @param workload the state machine to replicate and its commands
      */
     public Simulation(long seed, SimulationConfig config, Workload<?, ?> workload) {
@@ -126,7 +127,7 @@ public final class Simulation {
         return this;
     }
 
-    /** {@return a human-readable description of the cluster and faults that the seed chose} */
+    /** {@return a human-readable description of the cluster and the faults that were chosen for this run} */
     public String describe() {
         return swarm.toString();
     }
@@ -329,7 +330,7 @@ public final class Simulation {
         network.heal();
         long electionMicros = (long) swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
         Repairs repairs = new Repairs(this, 20 * electionMicros);
-        List<SimulatedNode> offline = new ArrayList<>(repairs.lost()); // Lost nodes would have to be replaced.
+        List<SimulatedNode> offline = new ArrayList<>(repairs.lost()); // Lost nodes stay offline: they cannot restart.
         List<SimulatedNode> sound = new ArrayList<>(repairs.sound());
         boolean sameMembers = !swarm.drew(Fault.NEW_MEMBERS);
         int more = sameMembers ? random.nextInt(1 + sound.size() - swarm.needed()) : 0;

@@ -9,13 +9,14 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The options that a seed chooses from, and the choices that are suppressed. A failure message includes the
- * configuration as text, and {@link #parse} reads that text.
+ * The options from which a simulation run makes its random choices, and the choices that are suppressed. A failure
+ * message includes the configuration as text, and {@link #parse} reads that text.
  *
  * <p>There are two ways to exclude a fault. A fault that is missing from {@code faults} is never chosen, but removing a
- * fault from that list changes all other random choices of a seed. A fault that is listed in {@code without} is still
- * chosen, but is then suppressed. Likewise, {@code skipped} suppresses individual strikes (a strike is one injection of
- * a fault). Suppression leaves all other random choices unchanged, so the simulator uses it to shrink a failing run.
+ * fault from that list changes all other random choices of the run, even with the same seed. A fault that is listed in
+ * {@code without} is still chosen, but is then suppressed. Likewise, {@code skipped} suppresses individual strikes (a
+ * strike is one injection of a fault). Suppression leaves all other random choices unchanged, so the simulator uses it
+ * to shrink a failing run.
  *
  * @param sizeMin the minimum number of nodes
  * @param sizeMax the maximum number of nodes
@@ -25,9 +26,9 @@ import java.util.TreeSet;
  * @param skipped the strikes that are suppressed, identified by number. The first strike of a run has number 1.
  * @param commandsMax the maximum number of commands and reads that clients submit before healing
  * @param unboundedEvery how often disk corruption is unbounded. Normally corruption is <i>bounded</i>: the nodes with
- *     intact disks can still form every kind of quorum, and the cluster must make progress. Among the seeds that
- *     corrupt disks, one in {@code unboundedEvery} is <i>unbounded</i>: any disk may be corrupted, and only safety is
- *     checked. The value 0 disables unbounded runs.
+ *     intact disks can still form every kind of quorum, and the cluster must make progress. Among the runs that corrupt
+ *     disks, one in {@code unboundedEvery} is <i>unbounded</i>: any disk may be corrupted, and only safety is checked.
+ *     The value 0 disables unbounded runs.
  * @param newcomers the maximum number of nodes that may join when the membership changes
  */
 public record SimulationConfig(
@@ -77,7 +78,7 @@ public record SimulationConfig(
     }
 
     /**
-     * Creates a configuration that suppresses no faults. Among the seeds that corrupt disks, one in eight may corrupt
+     * Creates a configuration that suppresses no faults. Among the runs that corrupt disks, one in eight may corrupt
      * any number of disks.
      *
      * @param sizeMin the minimum number of nodes
@@ -106,7 +107,7 @@ public record SimulationConfig(
      * @param without the faults that are suppressed even if they were chosen
      * @param skipped the numbers of the strikes that are suppressed
      * @param commandsMax the maximum number of commands and reads that clients submit before healing
-     * @param unboundedEvery among the seeds that corrupt disks, one in this many may corrupt any number of disks. The
+     * @param unboundedEvery among the runs that corrupt disks, one in this many may corrupt any number of disks. The
      *     value 0 disables such runs.
      */
     public SimulationConfig(

@@ -190,7 +190,10 @@ public enum Situation {
     REBUILT_BY_VALUES,
     /** A node that had lost chosen values recovered by installing a peer's snapshot that covers them. */
     REBUILT_BY_SNAPSHOT,
-    /** A node had lost its own vote for a slot, and later resolved the state of that slot. */
+    /**
+     * A node had lost its own vote for a slot, so the state of that slot was unknown to the node. Later, the state was
+     * known again.
+     */
     UNKNOWN_SLOT_RESOLVED,
     /** A node whose disk was wiped was refused, and stopped. */
     WIPED_NODE_REFUSED,

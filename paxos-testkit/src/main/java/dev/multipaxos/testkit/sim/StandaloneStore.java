@@ -17,9 +17,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a durable state machine that belongs to no node and is used to test snapshots. Callers use the wrapper as they
- * would use a non-durable state machine. The wrapper simulates a process restart before it installs a snapshot, and
- * often also during the install.
+ * Wraps a durable state machine for testing snapshots. The state machine belongs to no node. Callers use the wrapper as
+ * they would use a non-durable state machine. The wrapper simulates a process restart before it installs a snapshot,
+ * and often also during the install.
  */
 final class StandaloneStore<C, R extends @Nullable Object> implements StateMachine<C, R>, StateMachineWrapper {
 
@@ -55,7 +55,7 @@ final class StandaloneStore<C, R extends @Nullable Object> implements StateMachi
         return machine;
     }
 
-    // ---- slots: every slot is ended, including empty ones
+    // ---- slots: the store is notified at the end of every slot, even if the slot is empty
 
     private void begin(long next) {
         while (slot < next) {

@@ -21,7 +21,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * The random choices of one seed: a cluster, usually with tiny limits, and a few fault types. Times are in microseconds
+ * The random choices of one run: a cluster, usually with tiny limits, and a few fault types. Times are in microseconds
  * of the simulated clock, and a tick is one millisecond.
  *
  * @param quorums the sizes of the phase-1 and phase-2 quorums
@@ -71,7 +71,10 @@ record Swarm(
 
     static final int TICK_MICROS = 1_000;
 
-    /** Tests record the seeds that find a deliberately injected bug. No recorded seed is higher than this value. */
+    /**
+     * When the run with a given seed finds a deliberately injected bug, that seed is recorded in a test. No recorded
+     * seed is higher than this value.
+     */
     private static final long RECORDED_MAX = 1_000_000;
 
     private static final int PAGE_BYTES = 4_096;
@@ -158,7 +161,7 @@ record Swarm(
             drawn.add(Fault.WITNESS);
         }
         if (size > 2 && hasZones(seed) && config.faults().contains(Fault.ZONES)) {
-            drawn.remove(Fault.LATE_VOTER); // the late voter may be half of a zone
+            drawn.remove(Fault.LATE_VOTER); // the delayed node could be one of only two members of a zone
             drawn.add(Fault.ZONES);
         }
         if (hasForeignState(seed)) {
@@ -221,8 +224,8 @@ record Swarm(
 
     /**
      * {@return the limit on cached results} The limit is usually low enough to cause the eviction of sessions, but it
-     * allows one result per client. This method uses a separate random generator, so the seed's other choices stay
-     * unchanged.
+     * allows one result per client. This method uses a separate random generator, so the run's other random choices
+     * stay unchanged.
      */
     private static long answerBytesMax(long seed, int clients) {
         SplittableRandom random = new SplittableRandom(~seed);
@@ -258,8 +261,8 @@ record Swarm(
     }
 
     /**
-     * Decides whether the run is exposed to the state of another cluster. The decision is made in the same way as
-     * {@link #hasHandOvers}.
+     * Decides whether the nodes of the run encounter another cluster's store or data directory. The decision is made in
+     * the same way as {@link #hasHandOvers}.
      */
     private static boolean hasForeignState(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 47)).nextInt(4) == 0;
@@ -456,7 +459,7 @@ record Swarm(
         return faults.contains(fault);
     }
 
-    /** {@return whether the seed chose a fault, even if the configuration suppresses it} */
+    /** {@return whether a fault was chosen for this run, even if the configuration suppresses it} */
     boolean drew(Fault fault) {
         return faults.contains(fault) || without.contains(fault);
     }

@@ -20,7 +20,7 @@ public final class Violation extends RuntimeException {
     /**
      * The state of the run when the violation was detected.
      *
-     * @param drew a description of the seed's random choices
+     * @param drew a description of the run's random choices
      * @param nodes the number of nodes
      * @param faults the enabled faults
      * @param strikes the number of fault injections so far, counting only faults that occur at a point in time, such as

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 public interface Workload<C, R extends @Nullable Object> {
 
     /**
-     * {@return a fresh state machine; the simulation requests one each time a node starts, and also to restore a
-     * snapshot into}
+     * {@return a fresh state machine; the simulation requests one each time a node starts, and also when it needs a
+     * machine into which to restore a snapshot}
      */
     StateMachine<C, R> stateMachine();
 

@@ -184,7 +184,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void of_two_equal_commands_whose_results_are_ignored_the_first_to_return_may_be_ordered_first() {
+    void equal_commands_with_ignored_results_may_be_ordered_by_return_time() {
         List<Operation<Integer, Integer>> operations = new HistoryBuilder<Integer, Integer>()
                 .answered(1, 1, 10, 1, 9)
                 .answered(2, 2, 3, 1, 9)
@@ -268,7 +268,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void orders_of_partitions_are_merged_into_one_that_keeps_real_time() {
+    void the_orders_found_per_partition_are_merged_into_one_order_that_respects_real_time() {
         assertExplains(
                 verdict(map().answered(1, 1, 9, put("x", 1), NONE)
                         .answered(2, 2, 3, put("y", 1), NONE)

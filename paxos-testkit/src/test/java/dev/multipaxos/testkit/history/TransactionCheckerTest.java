@@ -161,7 +161,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void a_register_is_not_absent_between_a_write_and_its_deletion() {
+    void reading_a_register_as_absent_after_a_write_and_before_the_deletion_is_an_anomaly() {
         Run run = new Run().ok(write("r", 1));
         run.ok(read("r", null)).ok(write("r", null)).has(Kind.G_SINGLE, Kind.WRONG_READ);
         run.ok(write("r", null)).ok(read("r", null)).isSerializable();
@@ -208,7 +208,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void a_key_used_as_both_list_and_register_and_an_end_before_the_begin_are_rejected() {
+    void using_a_key_as_both_list_and_register_is_rejected_and_so_is_ending_before_beginning() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Run().ok(append("x", 1)).ok(read("x", 1)).isSerializable())
                 .withMessageContainingAll("x is used both as a list and as a register", "T1 = ");

@@ -118,7 +118,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void a_digest_of_state_that_is_not_in_the_snapshot_is_caught() {
+    void a_digest_that_depends_on_state_outside_the_snapshot_is_caught() {
         class Counting extends Ledger {
             private long digests;
 

@@ -62,7 +62,7 @@ class SimulatedOneShotRequestTest {
     }
 
     @Test
-    void a_request_fails_if_the_address_is_unreachable_refuses_it_or_does_not_respond() {
+    void a_request_fails_if_the_peer_is_unreachable_or_refuses_the_request_or_does_not_respond() {
         run(simulation -> ask(simulation.node(1), "node-9:1"));
         run(simulation -> ask(simulation.node(1), "node-2:1", 99, Bytes.EMPTY));
         run(simulation -> ask(simulation.node(1), "node-2:1", Hello.PROTOCOL_VERSION, Bytes.utf8("gibberish")));

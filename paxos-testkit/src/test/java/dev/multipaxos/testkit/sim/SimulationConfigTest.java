@@ -103,7 +103,8 @@ class SimulationConfigTest {
         List<String> expected = new ArrayList<>(all);
         expected.subList(1, 3).clear();
         assertThat(all).hasSizeGreaterThan(5);
-        int both = Math.min(expected.size(), some.size()); // Runs are limited by events, so their durations differ.
+        // Each run is limited to a number of events, so the two runs differ in duration.
+        int both = Math.min(expected.size(), some.size());
         assertThat(some.subList(0, both)).isEqualTo(expected.subList(0, both));
     }
 

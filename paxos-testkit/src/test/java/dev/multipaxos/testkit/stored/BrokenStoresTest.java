@@ -159,7 +159,7 @@ class BrokenStoresTest {
     }
 
     @Test
-    void an_install_that_a_power_loss_leaves_half_done_is_caught() {
+    void an_install_that_is_half_done_after_a_power_loss_is_caught() {
         assertThat(caught(Careless::new)).matches(SUBJECT + "`open` returned \\d+, at which .* missing.*");
     }
 

@@ -20,7 +20,7 @@ class StoredTest {
 
     private static final int SLOTS_IN_TRANSACTION = 3;
     private static final long EVENTS = 2_000;
-    private static final long SEEDS_MAX = 100; // the search stops at the first lost store
+    private static final long SEEDS_MAX = 100; // seeds are tried until a run loses a store
     private static final long EVENTS_UNTIL_LOSS = 5_000;
     private static final int SLOTS_FORCED_AT_ONCE = 20;
 
@@ -68,7 +68,7 @@ class StoredTest {
 
     /** The simulation ends only when every member has recovered the entire state. */
     @Test
-    void a_store_that_is_lost_with_part_of_the_log_is_recovered_from_the_other_members() {
+    void a_store_that_is_lost_after_the_journal_was_trimmed_is_recovered_from_the_other_members() {
         SimulationConfig config = SimulationConfig.parse("nodes=3..5,faults=WIPED_DISK+SLOW_DISK,force=WIPED_DISK");
         int lost = 0;
         for (long seed = 1; lost == 0 && seed <= SEEDS_MAX; seed++) {

@@ -27,8 +27,8 @@ import org.slf4j.event.Level;
 
 /**
  * A client for the groups that run on {@link PaxosHost}s. It is used in a process that is not a host, and it addresses
- * each group by name. However many groups it calls, the client uses a single thread, and one connection to each host.
- * It finds a group again when the group changes its leader or moves to other hosts.
+ * each group by name. The client uses a single thread and one connection to each host, no matter how many groups it
+ * calls. It finds a group again when the group changes its leader or moves to other hosts.
  *
  * <p><b>Sessions.</b> The client opens a session with each group and numbers the commands within that session. Each
  * command is therefore executed at most once, however often it is retried. After 20 s without a command, the client
@@ -374,8 +374,8 @@ public final class HostClient implements AutoCloseable {
         /**
          * Sets how long a session may go without a command. After this time the client abandons the session, or renews
          * it if the state machine implements {@code sessionEnded}. The default is 20 s. A shorter time suits a client
-         * that calls many groups only once, because the client drops its state for each group sooner. However, sessions
-         * are then opened and renewed more often.
+         * that calls many groups, each only once, because the client drops its state for each group sooner. However,
+         * sessions are then opened and renewed more often.
          *
          * @param sessionIdle the time, from 1 ms to 20 s
          * @return this

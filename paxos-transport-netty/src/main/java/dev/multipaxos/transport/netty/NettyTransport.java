@@ -64,7 +64,7 @@ public final class NettyTransport implements Transport {
     private final RateLimitedWarnings rateLimitedWarnings = new RateLimitedWarnings(LOG);
     private final ConcurrentHashMap<Integer, Peer> peers = new ConcurrentHashMap<>();
     private final Set<OneShotRequest> pendingRequests =
-            ConcurrentHashMap.newKeySet(); // added to only under the `sending` lock
+            ConcurrentHashMap.newKeySet(); // elements are added only under the `sending` lock
 
     /**
      * Guards the write queues and the list of unflushed queues, so that a concurrent close leaks no buffer. This lock

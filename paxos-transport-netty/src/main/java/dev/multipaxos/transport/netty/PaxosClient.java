@@ -49,10 +49,10 @@ import org.slf4j.event.Level;
  *
  * <p><b>Threads.</b> All methods may be called from any thread, and only {@link #close} blocks. Futures complete on the
  * thread that reads the responses, {@code paxos-client-N}. A stage that is chained to a future blocks the whole client
- * while it runs. It must therefore be fast, or be chained with one of the {@code Async} methods. If code on that thread
- * calls {@code join} or {@code get} on an incomplete future, the method immediately throws an {@link
- * IllegalStateException}. While a callback blocks in another way, a second thread, {@code paxos-client-callbacks},
- * enforces the deadlines of all calls and runs the other callbacks. All threads are daemons.
+ * while it runs. It must therefore be fast, or be chained with one of the {@code Async} methods. If code on the thread
+ * {@code paxos-client-N} calls {@code join} or {@code get} on an incomplete future, that call immediately throws an
+ * {@link IllegalStateException}. While a callback blocks in another way, a second thread, {@code
+ * paxos-client-callbacks}, enforces the deadlines of all calls and runs the other callbacks. All threads are daemons.
  *
  * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose type shows whether a command may have been
  * executed:
@@ -378,8 +378,8 @@ public final class PaxosClient<C, R> implements AutoCloseable {
      * the connection and joins all threads. Calling this method again has no effect.
      *
      * <p>This method waits up to 10 s for running callbacks. If a callback is still running then, the method logs where
-     * the callback is blocked. When called from one of the client's callbacks, it only starts the shutdown, which
-     * another thread completes.
+     * the callback is blocked. When called from one of the client's callbacks, this method only starts the shutdown,
+     * and another thread completes it.
      */
     @Override
     public void close() {

@@ -16,7 +16,7 @@ import java.util.Objects;
  *
  * A certificate identifies its owner by a URI among its subject alternative names: {@code multipaxos://CLUSTER/node/ID}
  * for a node, and {@code multipaxos://CLUSTER/client/NAME} for a client. The cluster name is an arbitrary word. A
- * process admits a peer only if both of their certificates contain the same cluster name.
+ * process admits a peer only if the process's own certificate and the peer's certificate contain the same cluster name.
  *
  * The certificate and key files are read at startup, and again within 10 seconds of a change. If the changed files
  * cannot be used, the previous certificate stays in use, and the cause is logged and shown in the node's health.

@@ -216,7 +216,7 @@ class ClientRetryTest {
     }
 
     @Test
-    void a_long_idle_watch_leaves_a_hung_member_as_promptly_as_a_new_watch() {
+    void a_watch_switches_away_from_a_hung_member_promptly_even_after_a_long_idle_period() {
         try (SteppedClient client = new SteppedClient(Kind.PAXOS_CLIENT)) {
             List<Object> seen = new ArrayList<>();
             ClientWatch<Object> watch = client.watch(seen::add);

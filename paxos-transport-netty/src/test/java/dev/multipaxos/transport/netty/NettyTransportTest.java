@@ -469,7 +469,8 @@ class NettyTransportTest extends LeakChecked {
             closing.setDaemon(true);
             two.failsOn = frame -> {
                 closing.start();
-                while (closing.getState() != Thread.State.WAITING) { // The closing thread waits for the current thread.
+                // Spin until the closing thread waits for this one.
+                while (closing.getState() != Thread.State.WAITING) {
                     Thread.onSpinWait();
                 }
                 two.stop();

@@ -74,7 +74,8 @@ class SecondBootstrapClientTest extends LeakChecked {
     }
 
     @Test
-    void a_server_without_the_known_membership_change_gets_no_writes_or_up_to_date_reads() throws Exception {
+    void the_client_sends_no_writes_or_up_to_date_reads_to_a_server_that_lacks_a_change_the_client_has_seen()
+            throws Exception {
         requireNoAnswerBeforeTheFirstIsBack();
     }
 

@@ -159,7 +159,7 @@ class TlsFilesTest {
     }
 
     @Test
-    void a_bundle_gives_the_same_chain_in_any_order_and_with_root_duplicate_or_unrelated_certificates()
+    void the_chain_from_a_bundle_is_unaffected_by_order_roots_duplicates_and_unrelated_certificates()
             throws IOException {
         Authority upper = authority.intermediate("upper");
         Authority lower = upper.intermediate("lower");

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param prospects flags for the events that may still affect the node; see the constants
  * @param durable the node's view of its disk
  * @param chosen the slots in memory that the node knows to be chosen
- * @param proposer the full proposer state; if the node is a leader with no slot left to propose in, only its ballot and
- *     vote counts
+ * @param proposer the full proposer state; for a leader that has nothing left to propose, only the ballot and the votes
+ *     for each slot are kept
  * @param nextRound the round of the node's next campaign, or 0 if no campaigns remain
  * @param gate the outgoing messages that are held back until a disk sync completes
  * @param disk the state that a restart would find

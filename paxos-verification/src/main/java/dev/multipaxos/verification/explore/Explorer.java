@@ -57,7 +57,7 @@ final class Explorer {
     // Indexes into the state vector.
     private final Rounds rounds;
     private final int crashes;
-    private final int chosen; // index of slot 1's chosen value; that entry is 0 if none is chosen
+    private final int chosen; // index of slot 1's chosen value; that element is 0 if none is chosen
     private final int votes; // index of slot 1's votes; see Votes
     private final int letters;
 

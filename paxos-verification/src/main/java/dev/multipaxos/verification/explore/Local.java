@@ -24,7 +24,7 @@ final class Local {
     final long ballot; // 0 unless the node is a candidate or leader
     final long base;
     final long chosenUpTo;
-    final long chosenUpToOnDisk; // the chosen prefix that a restart begins with
+    final long chosenUpToOnDisk; // the chosen prefix that the node would have after a restart
     final long recordedUpTo; // the prefix that the node's disk records as chosen
     final long[] votes;
     final int[] chosen; // value ids; 0 where no chosen value is known

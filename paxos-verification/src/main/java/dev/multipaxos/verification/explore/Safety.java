@@ -53,7 +53,7 @@ final class Safety {
             boolean asked = vote.slot() >= Math.max(promise.coveredFrom(), promise.chosenUpTo() + 1)
                     && vote.slot() <= promise.coveredTo()
                     && !vote.ballot().equals(Ballot.ZERO)
-                    && vote.ballot().isBelow(promise.ballot()); // a vote at this ballot was cast after the promise
+                    && vote.ballot().isBelow(promise.ballot()); // a vote at the same ballot follows the promise
             check(
                     !asked || promise.entries().stream().anyMatch(reported -> reported.slot() == vote.slot()),
                     () -> "a promise reports every vote: node " + node + " sends " + promise + ", but its disk holds "

@@ -37,9 +37,9 @@ final class Steps {
     static final int GIVE_UP = NON_MESSAGE + 2;
     static final int CHANGE = NON_MESSAGE + 3;
     static final int ASK = NON_MESSAGE + 4;
-    /** Add the round to get the input for a campaign in that round. */
+    /** The input for a campaign is this constant plus the campaign's round. */
     static final int CAMPAIGN = NON_MESSAGE + 5;
-    /** Add the number of surviving unsynced records to get the input for a crash. */
+    /** The input for a crash is this constant plus the number of unsynced records that survive the crash. */
     static final int CRASH = CAMPAIGN + 1 + Bounds.BALLOTS_MAX;
 
     /** The result of an input: the node's next state and the messages that it sends. */
@@ -257,10 +257,10 @@ final class Steps {
     }
 
     /**
-     * Makes a node campaign in a round. If necessary, the node first learns that others have promised the previous
-     * round. Then time passes until the node campaigns, and every pre-vote is granted. This models the worst case for
-     * clocks and {@code Election}. If the node is a leader, it is isolated during this time, so the messages that it
-     * sends are lost.
+     * Makes a node campaign in a round. If necessary, the node first learns that other nodes have promised a ballot of
+     * the previous round. Then time passes until the node campaigns, and every pre-vote is granted. This models the
+     * worst case for clocks and {@code Election}. If the node is a leader, it is isolated during this time, so the
+     * messages that it sends are lost.
      */
     private Turn campaign(NodeState state, long round) {
         if (round == nextRound(state)) {
@@ -421,8 +421,8 @@ final class Steps {
     }
 
     /**
-     * Checks that the same state and input give the same outcome, that a duplicate message leaves the state unchanged,
-     * and that states which the reduction treats as equal behave the same.
+     * Checks three assumptions. The same state and input give the same outcome. A duplicate message leaves the state
+     * unchanged. If the reduction treats two states as equal, they behave in the same way.
      */
     private void checkFunction(Local local, int input, Turn turn, Outcome outcome) {
         NodeState after = turn.after();

@@ -32,7 +32,8 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
     private final ArrayDeque<Input> readBack = new ArrayDeque<>();
     private Disk disk;
     private long executed;
-    private long appended; // The records appended since the last record that was durable when this turn began.
+    // The number of records that were not yet durable when this turn began, plus the records appended since then.
+    private long appended;
     private long synced; // the number of those records that are on disk
 
     Turn(NodeState before, Replica replica, boolean durableAtOnce, boolean answersBeforeDurable) {

@@ -11,7 +11,7 @@ import java.util.List;
  */
 final class Visited {
 
-    private static final int SEGMENTS = 256; // so that growing copies only a small part of the table
+    private static final int SEGMENTS = 256; // so that a resize copies only a small part of the table
 
     private final long[][] hashes = new long[SEGMENTS][512]; // 0: free
     private final long[][] parents = new long[SEGMENTS][512];

@@ -42,8 +42,8 @@ class UpgradingTest {
     }
 
     /**
-     * Moves stock from a remote client. The version request is executed in log order, so later commands can rely on its
-     * result.
+     * Uses a remote client to move stock. The version request is executed in log order, so later commands can rely on
+     * its result.
      */
     private static CompletableFuture<Long> move(PaxosClient<Stock.Command, Long> client, String from, String to) {
         return client.propose(new Stock.AskVersion()).thenCompose(version -> {

@@ -43,8 +43,8 @@ public final class RangeHistoryChecker {
     }
 
     /**
-     * Records that a member of a range executed a command. No two commands of transactions are equal, so an equal
-     * command is the same command and must return the same result.
+     * Records that a member of a range executed a command. Each transaction command is unique. If an equal command is
+     * recorded again, it is therefore the same command, and it must return the same result.
      */
     public void executed(Request command, Answer answer) {
         if (command.hasCommit() || command.hasPrepare() || command.hasDecide()) {

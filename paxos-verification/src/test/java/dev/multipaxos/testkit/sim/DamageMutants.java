@@ -75,7 +75,7 @@ final class DamageMutants {
                                 "                && !learner.isRebuilding()\n",
                                 "")
                         .foundBy(
-                                "core.RebuildingTest.slots_that_only_the_rebuilding_node_knows_as_chosen_are_recovered_from_the_peers_votes"),
+                                "core.RebuildingTest.slots_are_recovered_from_peer_votes_if_only_the_rebuilding_node_knows_that_they_are_chosen"),
                 core(
                                 "Compaction",
                                 "HOLDS_WHILE_REBUILDING",
@@ -163,7 +163,7 @@ final class DamageMutants {
                                 "if (at < least) {",
                                 "if (at < 0) {")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.a_restart_below_a_journal_position_seen_earlier_is_refused_as_a_stale_copy"),
+                                "runtime.peer.HandshakeTest.a_peer_that_restarts_with_a_lower_journal_position_is_refused_as_a_stale_copy"),
                 runtime(
                                 "peer/BootstrapBarrier",
                                 "FOUNDING_GATE_OPEN_AT_ONCE",

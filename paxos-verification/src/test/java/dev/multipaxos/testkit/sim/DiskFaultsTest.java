@@ -239,7 +239,7 @@ class DiskFaultsTest {
      * that loss.
      */
     @Test
-    void a_segment_renamed_from_the_reserve_loses_a_write_only_if_another_write_follows() throws Exception {
+    void a_segment_renamed_from_the_reserve_file_loses_a_write_only_if_another_write_follows() throws Exception {
         disk.create("RESERVE").close();
         disk.rename("RESERVE", JOURNAL);
         disk.syncDirectory();

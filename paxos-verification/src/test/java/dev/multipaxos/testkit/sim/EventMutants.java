@@ -67,6 +67,6 @@ final class EventMutants {
                                 "return timer <= now()",
                                 "return timer < 0")
                         .foundBy(
-                                "runtime.loop.LogClockTest.a_timer_is_not_due_again_until_its_batch_may_have_been_lost"));
+                                "runtime.loop.LogClockTest.a_timer_is_due_again_only_a_second_after_its_batch_was_proposed"));
     }
 }

@@ -5,8 +5,9 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 import java.util.List;
 
 /**
- * Bugs that let a cluster accept stale state or state from elsewhere. The seeds that are recorded for planted bugs do
- * not select the faults that reveal these bugs, so each bug specifies a test that finds it.
+ * Bugs that let a cluster accept stale state or state from elsewhere. Only certain faults reveal these bugs, and the
+ * simulation does not inject those faults with the seeds recorded for planted bugs. Each bug therefore specifies a test
+ * that finds it.
  */
 final class ForeignStateMutants {
 
@@ -49,21 +50,24 @@ final class ForeignStateMutants {
                                 "the progress that a joining node claims is trusted",
                                 "claimedProgress(message) <= replica.knownUpTo()",
                                 "claimedProgress(message) >= 0")
-                        .foundBy("testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node"),
+                        .foundBy(
+                                "testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node_of_another_cluster"),
                 runtime(
                                 "startup/StateSources",
                                 "LOG_OF_NON_MEMBER",
                                 "log entries from a joining node are accepted",
                                 "!(message instanceof Message.CatchUpReply) && ",
                                 "")
-                        .foundBy("testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node"),
+                        .foundBy(
+                                "testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node_of_another_cluster"),
                 runtime(
                                 "group/PeerMessageDispatcher",
                                 "SNAPSHOT_OF_NON_MEMBER",
                                 "the snapshot that a joining node offers is fetched",
                                 "!sources.isTrusted(from)",
                                 "from == self")
-                        .foundBy("testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node"),
+                        .foundBy(
+                                "testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node_of_another_cluster"),
                 runtime(
                                 "startup/StorageRecovery",
                                 "RESTART_POINT_RENEWED",
@@ -80,6 +84,6 @@ final class ForeignStateMutants {
                                 "request.fromSlot() == 1",
                                 "request.fromSlot() == 0")
                         .foundBy(
-                                "testkit.StoreBindingTest.existing_data_that_the_store_does_not_declare_reaches_the_members_that_are_added"));
+                                "testkit.StoreBindingTest.added_members_receive_existing_data_even_if_the_store_does_not_declare_it"));
     }
 }

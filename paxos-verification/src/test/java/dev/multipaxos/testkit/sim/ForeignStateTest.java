@@ -40,7 +40,7 @@ class ForeignStateTest {
     }
 
     @Test
-    void no_node_accepts_progress_or_state_from_a_joining_node() {
+    void no_node_accepts_progress_or_state_from_a_joining_node_of_another_cluster() {
         assertThat(run(Fault.FOREIGN_JOINER, 5).count(Fault.FOREIGN_JOINER)).isGreaterThan(10);
     }
 

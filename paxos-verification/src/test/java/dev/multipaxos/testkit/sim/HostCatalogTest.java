@@ -71,7 +71,7 @@ class HostCatalogTest {
     }
 
     @Test
-    void the_report_of_an_earlier_move_does_not_end_a_later_one() {
+    void reporting_an_earlier_move_as_complete_does_not_complete_a_later_move() {
         Catalog catalog = new Catalog();
         CatalogMachine machine = new CatalogMachine(catalog);
         IntStream.rangeClosed(1, 3).forEach(host -> machine.apply(AT, announce(host, host)));
@@ -125,7 +125,7 @@ class HostCatalogTest {
     }
 
     @Test
-    void a_call_that_waits_for_a_removed_group_reaches_its_successor() {
+    void a_call_that_waits_for_a_removed_group_reaches_the_new_group_with_the_same_name() {
         world.bootstrap(3);
         leadCatalog(1);
         SteppedHost lagging = world.host(3);

@@ -62,7 +62,7 @@ final class HostInvariantChecker implements PeerFrames {
     private long prepares;
     private long acknowledged;
 
-    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.
+    @SuppressWarnings("AnnotateFormatMethod") // The FormatMethod annotation is not on the class path.
     void check(boolean holds, String format, Object... arguments) {
         if (!holds && violation == null) {
             violation = new AssertionError(String.format(format, arguments));

@@ -42,7 +42,7 @@ final class HostMutants {
                                 "the completion of an earlier move also completes the latest move",
                                 "group.newest().number() == report.number()",
                                 "true")
-                        .foundBy(CATALOG + "the_report_of_an_earlier_move_does_not_end_a_later_one"),
+                        .foundBy(CATALOG + "reporting_an_earlier_move_as_complete_does_not_complete_a_later_move"),
                 Mutant.runtime(
                                 "host/GroupReconciler",
                                 "BEGUN_BY_A_LAGGING_CATALOG",
@@ -108,7 +108,8 @@ final class HostMutants {
                                 "a call is rejected because the local catalog does not list its group yet",
                                 "waited && isPlacedHere(type, name)",
                                 "waited")
-                        .foundBy(CATALOG + "a_call_that_waits_for_a_removed_group_reaches_its_successor"),
+                        .foundBy(CATALOG
+                                + "a_call_that_waits_for_a_removed_group_reaches_the_new_group_with_the_same_name"),
                 Mutant.runtime(
                                 "snapshot/SnapshotReceiver",
                                 "CATALOG_FETCHED_LATE",
@@ -200,7 +201,7 @@ final class HostMutants {
                                 "the timeout for a host that is often late does not grow",
                                 "electionTicks + timeoutGrowth / REMEMBERED",
                                 "electionTicks")
-                        .foundBy(REST + "a_host_that_is_often_late_gets_a_longer_timeout"),
+                        .foundBy(REST + "a_host_that_often_stalls_gets_a_longer_timeout"),
                 Mutant.runtime(
                                 "host/TickScheduler",
                                 "NO_ALARM",
@@ -231,7 +232,7 @@ final class HostMutants {
                                         + " previous leader's host",
                                 "other < MARGIN * load && other + weight <= load - weight",
                                 "other < MARGIN * load")
-                        .foundBy(REST + "leaders_are_rebalanced_after_a_rolling_restart_and_then_stay"),
+                        .foundBy(REST + "leaders_are_rebalanced_after_a_rolling_restart_and_then_do_not_change"),
                 Mutant.runtime(
                                 "host/LeaderBalancer",
                                 "HANDED_TO_AN_UNSTEADY_HOST",
@@ -249,7 +250,7 @@ final class HostMutants {
                                 "host heartbeats are delayed until the end of a long event-loop iteration",
                                 "(i + 1) % GROUPS_AT_ONCE == 0",
                                 "false")
-                        .foundBy(SHARING + "host_heartbeats_are_sent_in_the_middle_of_a_long_turn"),
+                        .foundBy(SHARING + "host_heartbeats_are_sent_in_the_middle_of_a_long_event_loop_iteration"),
                 Mutant.runtime(
                                 "host/HostedGroup",
                                 "ONE_GROUP_STOPS_ALL",

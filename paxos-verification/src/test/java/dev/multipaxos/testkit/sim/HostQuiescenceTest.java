@@ -101,7 +101,7 @@ class HostQuiescenceTest {
     }
 
     @Test
-    void leaders_are_rebalanced_after_a_rolling_restart_and_then_stay() {
+    void leaders_are_rebalanced_after_a_rolling_restart_and_then_do_not_change() {
         bootstrapWithLongTicks();
         List<String> names = world.createMany(10);
         for (SteppedHost host : world.all()) {
@@ -191,7 +191,7 @@ class HostQuiescenceTest {
     }
 
     @Test
-    void a_host_that_is_often_late_gets_a_longer_timeout() {
+    void a_host_that_often_stalls_gets_a_longer_timeout() {
         world.bootstrap(3);
         world.pass(world.elections(1));
         for (int i = 0; i < 4; i++) {

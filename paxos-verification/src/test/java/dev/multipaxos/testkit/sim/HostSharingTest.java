@@ -86,7 +86,7 @@ class HostSharingTest {
     }
 
     @Test
-    void host_heartbeats_are_sent_in_the_middle_of_a_long_turn() {
+    void host_heartbeats_are_sent_in_the_middle_of_a_long_event_loop_iteration() {
         world.bootstrap(3);
         List<String> names = world.createMany(270);
         StringBuilder sent = new StringBuilder();

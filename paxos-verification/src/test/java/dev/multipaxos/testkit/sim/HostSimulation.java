@@ -231,9 +231,9 @@ final class HostSimulation {
     }
 
     /**
-     * {@return whether a snapshot transfer prevents the deletion of old segments} When a node sends a snapshot, it
-     * keeps the log entries that follow the snapshot for half a minute. Journal compaction copies these entries to new
-     * segments only if the group is not the catalog and the disk has no corruption.
+     * {@return whether a snapshot transfer prevents the deletion of old segments} For half a minute, the sender of a
+     * snapshot keeps the log entries that follow that snapshot. Journal compaction copies these entries to new segments
+     * only if the group is not the catalog and the disk has no corruption.
      */
     private static boolean keepsLogInPlace(SteppedHost host) {
         return host.runtime().catalogNode().transfers().lowestNeeded(0) != Long.MAX_VALUE

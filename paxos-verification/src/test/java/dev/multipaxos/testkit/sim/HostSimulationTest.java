@@ -31,7 +31,7 @@ class HostSimulationTest {
     }
 
     @Test
-    void a_group_accepts_values_again_after_its_disk_was_full_only_between_two_heartbeats() {
+    void a_group_accepts_values_again_if_its_disk_fills_and_is_freed_between_two_heartbeats() {
         groups_recover_from_the_faults_of_a_seed(771_225_222);
     }
 

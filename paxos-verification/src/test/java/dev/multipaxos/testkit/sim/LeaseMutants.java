@@ -50,7 +50,7 @@ final class LeaseMutants {
                                 "if (nanos > grantMax || isGrantedToAnother(leader.node())) {",
                                 "if (nanos > grantMax) {")
                         .foundBy(
-                                "core.LeaseTest.a_node_grants_no_lease_beyond_its_durable_limit_and_none_to_a_second_leader"),
+                                "core.LeaseTest.a_node_grants_no_lease_longer_than_its_recorded_limit_and_no_lease_to_a_second_leader"),
                 core(
                                 "Campaign",
                                 "LEASE_GRANTER_CAMPAIGNS",

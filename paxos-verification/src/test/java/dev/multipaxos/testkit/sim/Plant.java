@@ -12,7 +12,9 @@ interface Plant {
     /** {@return a clause that describes the faulty behaviour} */
     String breaks();
 
-    /** {@return the reason why the simulation cannot detect the bug yet, or an empty string if it must detect it} */
+    /**
+     * {@return the reason why the simulation cannot detect the bug yet, or an empty string if the bug must be detected}
+     */
     default String pending() {
         return "";
     }

@@ -61,7 +61,8 @@ final class ReadMutants {
                                 "a read with a bookmark runs before the node has executed the bookmark's" + " slot",
                                 "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayAnswer);",
                                 "apply.read(slot, read, mayAnswer);")
-                        .foundBy("testkit.FreshnessTest"
-                                + ".a_read_after_an_unreached_bookmark_fails_and_reports_both_slots"));
+                        .foundBy(
+                                "testkit.FreshnessTest"
+                                        + ".a_read_with_an_unreached_bookmark_fails_and_reports_the_executed_and_the_required_slot"));
     }
 }

@@ -79,7 +79,7 @@ class ReconnectsTest {
                 members(cluster).forEach(member -> member.node.turn());
             }
             cluster.kill(cutOff.id);
-            int seconds = random.nextBoolean() ? 0 : 10; // The longer outage makes the others elect a leader.
+            int seconds = random.nextBoolean() ? 0 : 10; // In a 10 s outage, the others elect a leader.
             boolean closesFirst = random.nextBoolean();
             cluster.pass(ofSeconds(closesFirst ? 0 : seconds));
             for (Member member : members(cluster)) {

@@ -108,7 +108,7 @@ class SessionOutageTest {
     }
 
     @Test
-    void after_all_members_were_down_sessions_get_a_full_timeout_and_a_replay_ends_the_same_ones() throws Exception {
+    void sessions_get_a_full_timeout_after_a_total_outage_and_a_replay_ends_the_same_sessions() throws Exception {
         ALL.forEach(cluster::kill);
         cluster.pass(Duration.ofDays(8));
         for (int id : ALL) {

@@ -29,8 +29,8 @@ class ShrinkerTest {
     }
 
     /**
-     * Fails at event 37 if the run has at least three nodes, at least eight commands, the KILL fault, and strikes 5 and
-     * 17.
+     * Fails at event 37 if the run has at least three nodes, at least eight commands, the KILL fault, and the fault
+     * injections (strikes) numbered 5 and 17.
      */
     private static @Nullable Violation needsKillAndTwoStrikes(Reproduction run) {
         SimulationConfig config = run.config();

@@ -51,7 +51,7 @@ class SimulateTest {
     }
 
     @Test
-    void a_replay_prints_every_step_and_draws_the_last_ones() throws IOException {
+    void a_replay_prints_every_step_and_draws_a_diagram_of_the_last_steps() throws IOException {
         Path picture = directory.resolve("seed.svg");
 
         String output = command("--seed", "1", "--events", "1000", "--trace", "--diagram", picture.toString());

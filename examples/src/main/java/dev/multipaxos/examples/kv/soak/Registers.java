@@ -185,8 +185,8 @@ final class Registers implements AutoCloseable {
     // ---- the check ----
 
     /**
-     * Starts a new round when that round is due. Checks the oldest round once more than {@link #ROUNDS_OPEN} rounds are
-     * unchecked.
+     * Starts a new round if one is due. If more than {@link #ROUNDS_OPEN} rounds are then unchecked, checks the oldest
+     * round.
      */
     void step() {
         Throwable cause = failure.get();

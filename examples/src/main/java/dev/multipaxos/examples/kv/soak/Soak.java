@@ -186,7 +186,7 @@ public final class Soak implements Callable<Integer> {
         soakFaults.step(members);
         registers.step();
         for (int id : joining) {
-            // The joining server may have exited because none of the servers in its --join list responded.
+            // Restart the joining server if it has exited, which can happen when no server in its --join list responds.
             cluster.server(id).start();
         }
         for (int id : members) {

@@ -160,8 +160,9 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     /**
-     * Frees the name of a group that is being removed, but only when too few members remain to choose a value. If the
-     * name were freed earlier, the remaining members could keep running alongside a new group of the same name.
+     * Frees the name of a group that is being removed, but only once its remaining members can no longer form a quorum
+     * that chooses values. If the name were freed earlier, the remaining members could keep running alongside a new
+     * group of the same name.
      */
     private Answer onEnded(Ended report) {
         GroupEntry group = catalog.group(report.group());
@@ -236,7 +237,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         return Answer.done(group.id());
     }
 
-    /** Changes nothing unless every group on the host can be placed elsewhere. */
+    /** Retires the host only if all of its groups can be placed elsewhere. Otherwise nothing is changed. */
     private Answer onRetire(Retire wanted) {
         int from = wanted.host();
         if (catalog.hosts().stream().allMatch(host -> host.retired() || host.id() == from)) {

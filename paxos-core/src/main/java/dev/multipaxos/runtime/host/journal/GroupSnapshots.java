@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The snapshots of one group of a host. A small snapshot is stored as a journal record. It is also kept in memory, so
- * that it can be appended again when the journal is compacted. Once one snapshot is too large for a record, the group's
- * snapshots are stored as files. The files are identified by the number of the group's part of the shared journal.
- * Thread-safe.
+ * that it can be appended again when the journal is compacted. As soon as a snapshot is too large for a record, the
+ * group switches to storing its snapshots as files. Each group has a numbered part of the shared journal, and that
+ * number also identifies the group's files. Thread-safe.
  */
 public final class GroupSnapshots implements HostedSnapshots {
 

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
  * One group's part of a {@link SharedJournal}. The group's node uses this part as its {@link DurableStorage}. Some of
  * the group's state, such as its promise, belongs to no slot. This class keeps all such state in memory, so that
  * journal compaction (a sweep) can append it again even while the group is quiescent or stopped.
- * <p>Replay delivers the votes and chosen values in order. It delivers the record that marks the end of the chosen
- * prefix after them, wherever that record lies in the journal. The last record of a slot can therefore be appended
- * again at any time ({@link JournalCompaction}).
+ * <p>Replay delivers the votes and chosen values in order. Only then does it deliver the {@code ChosenUpTo} record,
+ * which marks the slot up to which all slots are chosen. This holds wherever that record lies in the journal. The last
+ * record of a slot can therefore be appended again at any time ({@link JournalCompaction}).
  * <p>Thread-safe.
  */
 public final class GroupStorage implements DurableStorage {
@@ -145,8 +145,8 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * Reports the storage as confirmed before it replays the records. The catalog has already verified the storage id,
-     * so the node need not wait for the other initial members to confirm that id.
+     * First reports that the storage id is confirmed, and then replays the records. The catalog has already verified
+     * the storage id, so the node need not wait for the other initial members to confirm that id.
      */
     @Override
     public void replay(RecordVisitor visitor) throws StorageException {
@@ -204,7 +204,7 @@ public final class GroupStorage implements DurableStorage {
         owner = by;
     }
 
-    /** {@return whether a snapshot must exist, because the node is opening and the log alone is insufficient} */
+    /** {@return whether the node is opening and needs a snapshot, because it cannot recover from the log alone} */
     synchronized boolean needsSnapshot() {
         return isOpening && obsoleteUpTo > 0;
     }
@@ -264,7 +264,7 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * Stores the requirement only if it contains a refusal, which is the reason why the group must not run here again.
+     * Stores the requirement only if it contains a refusal (a reason why the group must not run on this host again).
      * Feature levels need not be stored, because the catalog records the required levels for all groups.
      */
     @Override

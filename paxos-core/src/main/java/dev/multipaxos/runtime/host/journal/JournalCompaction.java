@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compacts the shared journal in passes that are called sweeps. A segment can be deleted only when no group needs it,
- * so a sweep visits all groups. Each group takes a snapshot if it has executed commands, and appends a new copy of the
- * state that belongs to no slot, such as its promise. A group that has stopped, lacks a quorum or cannot write a
+ * so a sweep visits all groups. Each group that has executed commands takes a snapshot. Every group appends a new copy
+ * of the state that belongs to no slot, such as its promise. A group that has stopped, lacks a quorum or cannot write a
  * snapshot may still need records from before the last sweep. Those records are appended again too. Finally, the
  * storage is trimmed once for all groups. On a full disk, the sweep pauses until its next step fits.
  *
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class JournalCompaction {
 
     /**
-     * For each byte that the last sweep rewrote, this many additional bytes must be appended before the next sweep
-     * begins.
+     * Each byte that the last sweep rewrote postpones the next sweep until this many additional bytes have been
+     * appended.
      */
     private static final int NEW_FOR_EACH_REPEATED = 4;
 

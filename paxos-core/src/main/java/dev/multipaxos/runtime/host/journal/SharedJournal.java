@@ -214,8 +214,8 @@ public final class SharedJournal {
     }
 
     /**
-     * {@return whether, since the last call of this method, {@link #roll} has left segments that use old encryption
-     * keys}
+     * {@return whether segments with old encryption keys remained after a call to {@link #roll}} Each call of this
+     * method resets the flag.
      */
     boolean takeRolled() {
         boolean rolled = hasRolled;

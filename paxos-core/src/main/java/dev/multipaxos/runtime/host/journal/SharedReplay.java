@@ -64,7 +64,7 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
     }
 
     /**
-     * Returns null for a removed group. The records that remain of such a group may not include its promise, so the
+     * Returns null for a removed group. The promise of such a group may be missing from its remaining records, so the
      * group must never run again.
      */
     private @Nullable GroupStorage part(int number) {

@@ -91,8 +91,9 @@ public final class StorageJob implements Job {
     public void write() throws StorageException {
         writingSinceNanos = time.nanoTime() | 1;
         isIdle = false;
-        // A group submits its trim before it reports its snapshot as done. The tasks, which include these reports, run
-        // first, so that the trim of every reported snapshot is among the writes that follow.
+        // A group requests a trim of its log before it reports that its snapshot is done. These reports are among the
+        // storage tasks. Running the tasks first ensures that the writes below include the trim for every reported
+        // snapshot.
         journal.runStorageTasks();
         writers.poll(taken);
         for (JournalJob group : taken) {

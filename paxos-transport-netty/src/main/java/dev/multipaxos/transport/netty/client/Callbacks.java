@@ -113,7 +113,8 @@ public final class Callbacks {
     public void serve() {
         boolean interrupted = Thread.interrupted(); // restored below, for the thread that closes the client
         for (Ended call = ended.poll(); call != null; call = ended.poll()) {
-            taken.lazySet(taken.get() + 1); // A lost update is harmless, because the watchdog only checks for a change.
+            // A lost increment is harmless, because the watchdog only checks whether the counter has changed.
+            taken.lazySet(taken.get() + 1);
             try {
                 call.completeFuture();
             } catch (Throwable thrown) { // for example from a codec
@@ -169,8 +170,8 @@ public final class Callbacks {
     }
 
     /**
-     * Runs a task that fails calls, but only if the event loop is in a callback; otherwise the loop fails them itself.
-     * Must not be called from the event loop.
+     * Runs a task that makes pending calls fail. The task runs only if the event loop is in a callback; otherwise the
+     * loop fails those calls itself. Must not be called from the event loop.
      */
     void endInPlaceOfLoop(Runnable end) {
         if (calls.tryLock()) {

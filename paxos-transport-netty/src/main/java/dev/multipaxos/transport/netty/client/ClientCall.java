@@ -73,7 +73,10 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
         return terms == null;
     }
 
-    /** Assigns the sequence number that deduplicates the command, however often it is sent. */
+    /**
+     * Assigns the command's sequence number, which prevents duplicate execution no matter how often the command is
+     * sent.
+     */
     void numbered(long number) {
         sequence = number;
     }

@@ -17,7 +17,10 @@ final class ClientShutdown {
 
     private static final long POLL_MILLIS = 50;
 
-    /** A thread that has not started after this time never will, because the system lacked the resources for it. */
+    /**
+     * If a thread has not started after this time, the system lacked the resources for it, and the thread will never
+     * start.
+     */
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final List<String> NOT_THE_APPLICATION =

@@ -47,7 +47,7 @@ public final class ClientWatch<R> implements Watch {
     private volatile boolean closed;
     private volatile @Nullable ClientCall<R> call;
 
-    // Only one query is pending at a time, and it owns these fields.
+    // Only one query is pending at a time, so these fields are never accessed concurrently.
     private long known = Digest.NOTHING;
     private int failures; // consecutive failures
 

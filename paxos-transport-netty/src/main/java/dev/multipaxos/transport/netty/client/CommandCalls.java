@@ -194,7 +194,9 @@ public final class CommandCalls<R> {
                                     "the leader is overloaded (Limits.pendingCalls, Limits.memoryBytes);"
                                             + " the command was not executed, try again later"));
                 } else {
-                    call.refused(); // An earlier submission may still be executed, so only its result can end the call.
+                    // An earlier submission may still be executed, so only the result of that submission can end the
+                    // call.
+                    call.refused();
                     resend = true;
                     link.pause();
                 }
@@ -297,7 +299,7 @@ public final class CommandCalls<R> {
                 link.pause();
             }
             case STOPPED -> link.leave("it has stopped");
-            // A retry would be refused too, so the next attempt waits for the keep-alive interval.
+            // An immediate retry would be refused too, so the next attempt is made after the keep-alive interval.
             case REFUSED, OUTSIDE_WINDOW, ALREADY_ACKNOWLEDGED, QUERY_FAILED -> endRenewal();
         }
     }

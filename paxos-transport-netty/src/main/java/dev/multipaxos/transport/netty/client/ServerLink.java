@@ -174,7 +174,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     public void pause() {
         long now = loops.nanoTime();
         if (now - notBeforeNanos < 0) {
-            return; // Refusals that arrive during one pause count as one failure.
+            return; // All refusals that arrive during the same pause count as a single failure.
         }
         long pause = Math.max(PAUSE_NANOS_MIN, servers.pauseNanos());
         notBeforeNanos = now + pause;

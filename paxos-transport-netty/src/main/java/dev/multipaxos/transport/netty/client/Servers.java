@@ -27,7 +27,7 @@ public final class Servers {
     private final List<HostPort> seeds;
     private List<HostPort> known;
     /**
-     * Maps each server that recently failed to the time until which redirects to it are ignored. Such redirects occur
+     * For each recently failed server, the time until which redirects to that server are ignored. Such redirects occur
      * because followers keep reporting a dead leader until they elect a new leader.
      */
     private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
@@ -105,7 +105,7 @@ public final class Servers {
         avoidedUntilNanos.clear();
     }
 
-    /** Records that a server was connected, but did not respond in time. */
+    /** Records that a connected server did not respond in time. */
     public void timedOut() {
         timeouts++;
     }

@@ -84,8 +84,8 @@ public final class SubmitFrames {
     }
 
     /**
-     * Sets the destination of subsequent frames. The destination must copy each frame and return whether it had room
-     * for the frame.
+     * Sets the destination of subsequent frames. The destination must copy each frame, and must return whether there
+     * was room for the frame.
      */
     public void sendTo(Predicate<ClientMessage> other) {
         queue = other;

@@ -161,7 +161,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         closing(context.channel());
         ChannelFuture written =
                 context.writeAndFlush(Frame.encode(context.alloc(), Frame.REFUSED, Bytes.utf8(clipped(reason))));
-        if (!isOutboundTls) { // Over TLS, a close could make a peer that is still in its handshake discard the refusal.
+        // Over TLS, the peer may still be in its handshake, and a close could then make it discard the refusal.
+        if (!isOutboundTls) {
             written.addListener(ChannelFutureListener.CLOSE);
         }
     }
@@ -183,7 +184,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Gives the final writes only as much time as the handshake timeout. Otherwise a peer that does not read could
+     * Limits the time for the final writes to the handshake timeout. Otherwise a peer that does not read could
      * delay the close indefinitely.
      */
     private void closing(Channel channel) {
@@ -336,7 +337,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
                 if (!admitted) {
                     throw new FrameException("sent a ping before the handshake completed");
                 }
-                if (context.channel().isWritable()) { // Otherwise the queued data shows that this side is alive.
+                if (context.channel().isWritable()) { // If data is queued, that data serves as the sign of life.
                     send(context, Frame.PONG, Bytes.EMPTY);
                 }
             }

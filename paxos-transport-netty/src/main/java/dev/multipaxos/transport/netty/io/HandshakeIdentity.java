@@ -18,7 +18,7 @@ public final class HandshakeIdentity {
         try {
             return HelloCodec.decode(hello) instanceof Hello.Member member ? member.from() : 0;
         } catch (WireException e) {
-            return 0; // the layer above either rejects the hello, or can read it and reports the node id
+            return 0; // the layer above will either reject this hello, or decode it and report the node id
         }
     }
 }

@@ -26,8 +26,8 @@ public final class WriteQueue {
 
     private static final int BUFFER_BYTES_MIN = 1_024;
     /**
-     * A turn that sends more than this is written in several parts, because growing the buffer would copy it
-     * repeatedly.
+     * If the frames of a turn exceed this size, they are written in several parts, because a growing buffer would be
+     * copied repeatedly.
      */
     private static final int BUFFER_BYTES_MAX = 256 * 1024;
 
@@ -120,7 +120,7 @@ public final class WriteQueue {
      * that this node is alive.
      */
     private void handOver(Channel to, ByteBuf full) {
-        int bytes = full.readableBytes(); // Read before the write, after which the event loop owns the buffer.
+        int bytes = full.readableBytes(); // Get the size first, because the event loop owns the buffer after the write.
         to.writeAndFlush(full).addListener(done -> queuedBytes.addAndGet(-bytes));
     }
 

@@ -16,8 +16,8 @@ import io.netty.channel.ChannelHandlerContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An inbound connection. A connection from a peer receives that peer's ordinary frames, its long frames or its bulk
- * data. A connection from a client receives the client's requests and carries the responses.
+ * An inbound connection. A connection from a peer receives one kind of traffic: ordinary frames, long frames (over 16
+ * KiB) or bulk data. A connection from a client receives the client's requests and carries the responses.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class AcceptedConnection extends Connection {

@@ -8,8 +8,8 @@ import io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outbound connections to one peer. The ordinary connection is permanent. Long frames and bulk data each have an
- * auxiliary connection, so that a heartbeat or vote never has to wait for a megabyte of queued data.
+ * The outbound connections to one peer. The ordinary connection is permanent. Long frames (over 16 KiB) and bulk data
+ * each have an auxiliary connection, so that a heartbeat or vote never has to wait for a megabyte of queued data.
  */
 public final class Peer implements PeerLink.Use {
 

@@ -50,8 +50,8 @@ public final class RateLimitedWarnings {
     }
 
     /**
-     * Warns that a node or client was refused, or refused this node. Each combination of host and reason is a separate
-     * kind.
+     * Warns that this node has refused another node or a client, or has itself been refused. Each combination of host
+     * and reason is a separate kind.
      *
      * @param remote the remote address, whose port may differ each time
      * @param what describes the event; it has no subject, because the address is put in front of it

@@ -164,7 +164,7 @@ public final class Certificates implements AutoCloseable {
                 | LinkageError e) { // A jar may have been replaced. Polling must continue regardless.
             String now = PeerText.oneLine(String.valueOf(e.getMessage()));
             if (now.equals(lastError)
-                    && !now.equals(loggedError)) { // On the first failure, a file may be only partly written.
+                    && !now.equals(loggedError)) { // The first failure is not logged: a file may be half written.
                 loggedError = now;
                 LOG.warn("the TLS files changed but cannot be used; keeping the previous certificate: {}", now);
             }

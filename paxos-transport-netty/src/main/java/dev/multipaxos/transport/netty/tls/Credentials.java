@@ -51,7 +51,7 @@ public record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509
         while (next.isPresent()) {
             X509Certificate last = next.get();
             chain.add(last);
-            // Certificates above a trusted CA are needed only by peers that trust a different CA.
+            // Once the chain has reached a trusted CA, only peers that trust a different CA need more certificates.
             boolean isOptional =
                     chain.stream().anyMatch(link -> authority(link, authorities).isPresent());
             next = bundle.stream()

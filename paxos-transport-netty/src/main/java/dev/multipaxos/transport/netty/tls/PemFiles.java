@@ -9,8 +9,8 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * A key and certificates in PEM files. This process's certificate is found by matching the certificates against the
- * key, so their order does not matter. Several of the paths may be the same file.
+ * A key and certificates in PEM files. This process's certificate is found by matching each certificate against the
+ * key, so the order of the certificates does not matter. Several of the paths may be the same file.
  */
 public record PemFiles(Path certificates, Path key, Path authorities) implements TlsFiles {
 

@@ -123,7 +123,7 @@ class ClientChangeTest extends LeakChecked {
                         ? waiting(changeRequest, 0, 0, "")
                         : null; // The leader does not respond to other changes.
         try (PaxosClient<String, String> client = client(1)) {
-            client.listMembers().get(); // The short deadline must not include the first connection.
+            client.listMembers().get(); // Connect first, so that connecting does not use up the short deadline.
             Members members = client.members().withDeadline(Duration.ofSeconds(1));
             MembershipChange late = members.add(4);
             MembershipChange proposed = members.add(5);

@@ -138,7 +138,7 @@ class PeerReconnectTest implements Transport.Receiver {
         Peer peer = start(OPTIONS);
         for (int i = 0; i < RECONNECTS; i++) {
             peer.nudge();
-            loop.runFor(Duration.ofNanos(i % 3 * 70_000L)); // Some nudge() calls fall in a connection attempt.
+            loop.runFor(Duration.ofNanos(i % 3 * 70_000L)); // Some nudge() calls occur while connecting.
             if (i % 5 == 0) {
                 peer.end();
             }
@@ -151,7 +151,7 @@ class PeerReconnectTest implements Transport.Receiver {
     }
 
     @Test
-    void the_write_queue_has_exactly_its_capacity_after_every_reconnect() {
+    void exactly_the_full_capacity_of_the_write_queue_is_available_after_every_reconnect() {
         listen(PeerReconnectTest::admit);
         WriteQueue queue = start(OPTIONS).writeQueue(0);
 
@@ -197,7 +197,7 @@ class PeerReconnectTest implements Transport.Receiver {
     }
 
     @Test
-    void the_bulk_connection_has_its_capacity_after_every_reconnect_and_closes_when_idle() {
+    void the_bulk_connection_regains_its_full_queue_capacity_after_every_reconnect_and_closes_when_idle() {
         listen(PeerReconnectTest::admit);
         Peer peer = start(OPTIONS);
         Bytes part = Bytes.wrap(new byte[(128 << 10) - Frame.wireBytes(0)]);

@@ -298,7 +298,7 @@ public final class ClientRuntime<R> implements ServerLink.User, ClientThread.Wor
             if (!notLeader.diskFull().isEmpty() && members.keySet().equals(Set.of(link.node()))) {
                 commands.failRefused(); // No other member could accept the commands.
                 if (!hasOpenCalls()) {
-                    return; // Do not pause, so the next call is also rejected or accepted immediately.
+                    return; // Skip the pause, so that the next call is not delayed either.
                 }
             }
         }
@@ -337,8 +337,8 @@ public final class ClientRuntime<R> implements ServerLink.User, ClientThread.Wor
             link.servers().timedOut();
             link.failed("it has not responded for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms");
         } else if (link.isConnected() && !link.knowsChanges() && !hasOpenCalls()) {
-            // Leave only if no command or query is pending, because those calls would lead the client to the leader
-            // anyway.
+            // Leave this member only if no command or query is pending. A pending command or query would cause a
+            // redirect to the leader anyway.
             link.leave("it does not support membership changes");
         }
         flush();

@@ -25,10 +25,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A client's calls to the group with a given name, and the host to which they are sent. When that host is unknown, the
- * client sends a locate request to one host after another. Frames address the group by its id, not its name, and the
- * client drops the session when the id changes. A request to one group therefore never reaches a later group of the
- * same name. Owned by one event loop.
+ * Holds a client's calls to the group with a given name, and tracks the host to which the calls are sent. When that
+ * host is unknown, the client sends a locate request to one host after another. Frames address the group by its id, not
+ * its name, and the client drops the session when the id changes. A request to one group therefore never reaches a
+ * later group of the same name. Owned by one event loop.
  */
 final class GroupCalls implements Route {
 
@@ -185,9 +185,9 @@ final class GroupCalls implements Route {
     }
 
     /**
-     * Selects the host for a locate request. A host that has just refused a call is asked first. Its response then
-     * arrives after its refusals of any other calls. If the response makes those calls fail, the client already knows
-     * that this host did not accept them.
+     * Selects the host for a locate request. A host that has just refused a call is asked first. If that host also
+     * refuses other calls, those refusals arrive before the locate response. So if the locate response makes those
+     * calls fail, the client already knows that the host did not accept them.
      */
     private int nextHost() {
         if (failures == 1 && timeouts == 0 && called.contains(tried)) {
@@ -376,7 +376,7 @@ final class GroupCalls implements Route {
     @Override
     public void pause() {
         long now = links.nanoTime();
-        if (now - notBeforeNanos >= 0) { // Refusals that arrive during one pause count as one failure.
+        if (now - notBeforeNanos >= 0) { // All refusals that arrive during the same pause count as a single failure.
             long nanos = failures == 0 ? 0 : Backoff.delay(PAUSE_NANOS_MIN, PAUSE_NANOS_MAX, failures - 1);
             notBeforeNanos = now + Backoff.jitter(nanos);
             failures++;

@@ -217,7 +217,8 @@ final class NearestGroupReplicaReads implements Route {
         if ((awaitsResponse && now - awaitsSinceNanos > shared.retryNanos)
                 || queries.hasTimedOut(now, 2 * shared.retryNanos)) {
             leave("it does not respond");
-        } else if (queries.isHalfOver(now)) { // A host that is merely distant wins again and keeps the read.
+            // If the current host is merely distant, it wins again and keeps serving the read.
+        } else if (queries.isHalfOver(now)) {
             race(now);
         }
     }
