@@ -147,7 +147,7 @@ final class Diagnosis {
 
     /**
      * Returns advice for the main cause of the lag. That cause is the state machine, the disk or the catch-up from
-     * other members. A slot that is waiting only for the disk has already been passed to the state machine.
+     * other members.
      */
     private String cause(long lag) {
         NodeStatus.Log log = status.log();

@@ -128,7 +128,7 @@ class ApplicationMistakesTest {
     void an_exception_from_apply_stops_the_node_with_advice_for_the_operator() {
         assertThatThrownBy(() -> execute(execution, command(1, "throw")))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContainingAll("apply threw at slot 2", "command 1", "not today", "restart them")
+                .hasMessageContainingAll("apply threw at slot 2", "command 1", "not today", "restart the members")
                 .hasRootCauseMessage("not today");
     }
 

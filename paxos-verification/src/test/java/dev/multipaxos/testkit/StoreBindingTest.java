@@ -217,7 +217,7 @@ class StoreBindingTest {
                     .map(status -> status.failure() != null)
                     .orElse(false));
             assertThat(host.group(type, "b").status().orElseThrow().failure())
-                    .hasStackTraceContaining("for another group");
+                    .hasStackTraceContaining("by another group");
         }
     }
 

@@ -66,7 +66,7 @@ class HandshakeTest {
         assertThat(handshake.problem(3, two.envelope(1, 0))).isEqualTo("it names node 2 as its sender");
         assertThat(handshake.problem(2, two.envelope(3, 0))).isEqualTo("it is for node 3");
         assertThat(handshake.problem(2, identity(2, FOUNDING, 0xff).envelope(1, 0)))
-                .contains("it comes from storage ff");
+                .contains("it carries storage id ff");
         assertThat(handshake.problem(2, new Envelope(99, 1, 2, 1, 0xb2, 1, 0))).contains("of cluster 63");
     }
 
@@ -76,7 +76,7 @@ class HandshakeTest {
         assertRefused(
                 judge(0, hello(2, FOUNDING, 0xff)),
                 "storage ff",
-                "known here by b2",
+                "known here by storage id b2",
                 "it has lost its data",
                 "Start it with its original directory");
         assertThat(judge(0, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
@@ -222,7 +222,7 @@ class HandshakeTest {
                 judge(0, hello(2, other, 0xb2)),
                 "member 1 A:1 at node 2, a:1 at node 1. The two are equivalent",
                 "addresses in lower case",
-                "start that version once");
+                "start the member once");
     }
 
     @Test
@@ -230,7 +230,7 @@ class HandshakeTest {
         handshake.pinned(new PeerStorageRecord(2, 0xff, 9, 9_000).in(CLUSTER + 1));
         assertThat(judge(0, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
         handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0).in(CLUSTER));
-        assertRefused(judge(0, hello(2, FOUNDING, 0xff)), "known here by b2");
+        assertRefused(judge(0, hello(2, FOUNDING, 0xff)), "known here by storage id b2");
     }
 
     @Test

@@ -300,7 +300,7 @@ class FileSnapshotsTest {
         assertThatThrownBy(() -> read(storage, newer))
                 .hasMessageStartingWith("IO_FAILED")
                 .hasMessageContaining(disk.unreadable + ": offset 64: cannot be read")
-                .hasMessageContaining("kept and retried");
+                .hasMessageContaining("kept and the read is retried");
         assertThatThrownBy(() -> storage.snapshots().latest(1)).hasMessageStartingWith("IO_FAILED");
         SnapshotStore.Id older = commit(storage, 1, 4, content(4, 100));
         assertThat(storage.snapshots().latest(1)).isEqualTo(older);
