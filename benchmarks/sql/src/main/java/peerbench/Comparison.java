@@ -12,8 +12,8 @@ interface Comparison {
     String names();
 
     /**
-     * Creates a bank that keeps its files in the given directory, without starting it. Each option that this method
-     * recognizes is removed from {@code options}. Returns null if the system is unknown.
+     * Creates, but does not start, the system that runs the bank workload. Its files go in the given directory. Each
+     * option that this method recognizes is removed from {@code options}. Returns null if the system is unknown.
      *
      * @param system the system's name, followed by {@code @topology} unless the topology is {@code procs}
      */

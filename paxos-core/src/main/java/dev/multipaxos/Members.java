@@ -193,9 +193,9 @@ public final class Members {
      *
      * @param removed the ids of the members to remove
      * @param added the ids of the new nodes, which must never have been used before
-     * @return the change. Its future fails with {@link PaxosException.NotExecuted} if the change is impossible or the
-     *     deadline passed before it reached the log. It fails with {@link PaxosException.OutcomeUnknown} if the change
-     *     may be in the log; in that case, retry with the same id
+     * @return the change. Its future fails with {@link PaxosException.NotExecuted} if the change is impossible or does
+     *     not reach the log before the deadline. It fails with {@link PaxosException.OutcomeUnknown} if the change may
+     *     be in the log; in that case, retry with the same id
      * @throws IllegalArgumentException if both sets are empty and {@link #withZones} was not called, a node is in both
      *     sets, an id is not positive, a set has more than {@link Membership#MEMBERS_MAX} ids, or the deadline is not
      *     positive

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * also assigns each node a local index, called the node's seat ({@code docs/internals/membership.md} §2). A set of
  * nodes is a {@code long} with one bit per seat. The initial members get their seats in ascending order of id. A seat
  * belongs to one combination of a node id and a storage id, which identifies the node's data directory. Before a seat
- * is reassigned, all reports from its previous occupant are discarded.
+ * is reassigned, all state that was recorded for its previous node, such as votes and promises, is discarded.
  */
 final class Members {
 
@@ -171,8 +171,8 @@ final class Members {
 
     /**
      * Returns whether to process a node's message. The message is rejected if its storage id differs from the id that
-     * the log records for the node. If the log records no storage id, the message is accepted. If such a message
-     * carries a new storage id, the reports that the node sent with its previous id are discarded.
+     * the log records for the node. If the log records no storage id, the message is accepted. If an accepted message
+     * carries a new storage id, the node's earlier votes, promises and other recorded state are discarded.
      */
     boolean admits(int node, long storage) {
         int seat = seat(node, 0);

@@ -96,7 +96,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
-    void a_loss_found_at_startup_at_the_end_of_a_segment_is_reported_to_readers() throws Exception {
+    void a_read_reports_corruption_that_startup_found_at_the_end_of_a_segment() throws Exception {
         write(1, 5);
         storage.close();
         String first = JournalFiles.segment(disk, 0);

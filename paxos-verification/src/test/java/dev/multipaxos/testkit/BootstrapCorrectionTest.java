@@ -244,7 +244,9 @@ class BootstrapCorrectionTest {
         start(1, list);
         PaxosNode<Long, Long> twin = start(2, list);
         Cluster.await(() -> twin.status().failure() != null);
-        assertThat(twin.status().failure()).isInstanceOf(StorageRefused.class).hasMessageContaining("known here by b2");
+        assertThat(twin.status().failure())
+                .isInstanceOf(StorageRefused.class)
+                .hasMessageContaining("known here by storage id b2");
     }
 
     /**

@@ -100,8 +100,8 @@ final class Versions {
      * versions exceed their size limit, this method also removes versions that were overwritten more recently.
      *
      * @param clock the range's clock; a version that is visible at this timestamp is never removed
-     * @param keepsDeletions true during a transfer. If deletions were removed at that time, the receiving range would
-     *     keep keys that were deleted during the transfer
+     * @param keepsDeletions true while keys are being transferred to another range. If deletions were removed at that
+     *     time, the receiving range would keep keys that were deleted during the transfer
      */
     void collect(long oldest, long clock, boolean keepsDeletions) {
         if (!keepsDeletions) {

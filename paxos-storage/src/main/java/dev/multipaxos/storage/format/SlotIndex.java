@@ -31,8 +31,8 @@ public final class SlotIndex {
     private int[] crcBefore = new int[64];
 
     /**
-     * A part of a segment that begins and ends at record boundaries, with the range of one group's slots that this part
-     * may contain.
+     * A byte range within a segment, aligned to record boundaries. It also has bounds for the slots that one group may
+     * have in this range.
      */
     public record Block(Segment segment, int start, int end, int crcBefore, long slotFrom, long slotTo) {}
 
