@@ -61,7 +61,7 @@ class DecidersTest {
      * slot 1 and learns of a vote in slot 3. Node 1 does not know yet which configuration applies to slot 2.
      */
     @Test
-    void a_recovered_value_beyond_the_window_is_not_proposed_until_its_configuration_is_known() {
+    void a_recovered_value_beyond_the_window_is_not_proposed_until_the_configuration_for_that_slot_is_known() {
         Cluster cluster = cluster(1, 1, 2, 3);
         cluster.elect(2);
         cluster.settle();
@@ -99,7 +99,7 @@ class DecidersTest {
      * elected by the old configuration, which applies to slot 2.
      */
     @Test
-    void a_leader_does_not_propose_to_a_new_configuration_before_its_members_have_promised() {
+    void a_leader_does_not_propose_to_a_new_configuration_before_the_new_members_have_promised() {
         Cluster cluster = cluster(2, 1, 2, 3);
         cluster.elect(2);
         cluster.settle();
@@ -241,7 +241,7 @@ class DecidersTest {
      * storage id belongs to node 4.
      */
     @Test
-    void a_promise_is_discarded_when_the_log_records_a_different_storage_id_for_its_sender() {
+    void a_promise_is_discarded_when_the_log_records_a_different_storage_id_for_the_promising_node() {
         Cluster cluster = cluster(1, 1, 2, 3);
         cluster.elect(2);
         cluster.settle();

@@ -90,7 +90,7 @@ class InstalledTest {
     }
 
     @Test
-    void a_leader_steps_down_and_abandons_its_ballot_if_a_snapshot_covers_its_own_proposal() {
+    void a_leader_steps_down_and_abandons_its_ballot_if_a_snapshot_covers_a_pending_proposal() {
         cluster.elect(1);
         cluster.settle();
         cluster.propose(1, "mine");
@@ -133,7 +133,7 @@ class InstalledTest {
     }
 
     @Test
-    void a_snapshot_beyond_the_leaders_log_advances_its_next_slot() {
+    void a_leader_advances_its_next_slot_after_installing_a_snapshot_beyond_the_end_of_the_log() {
         cluster.elect(1);
         cluster.settle();
         Cluster.Node node = cluster.node(1);

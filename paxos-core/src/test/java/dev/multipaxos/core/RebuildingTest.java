@@ -274,7 +274,7 @@ class RebuildingTest {
     }
 
     @Test
-    void rebuilding_starts_again_after_a_crash_and_its_state_can_be_restored() {
+    void the_state_of_a_rebuilding_replica_can_be_restored_and_rebuilding_starts_again_after_a_crash() {
         heal();
         cluster.tickAll(cluster.parameters.heartbeatTicks());
         for (int i = 0; i < 3; i++) {

@@ -44,7 +44,7 @@ class ReplayTest {
     }
 
     @Test
-    void a_trimmed_journal_without_its_snapshot_executes_no_slot_and_keeps_its_open_votes() {
+    void replaying_a_trimmed_journal_without_a_snapshot_executes_no_slot_and_keeps_the_open_votes() {
         Replay replay = replay(0, 5_000_000_000L);
         replay.record(vote(5_000_000_001L, FIRST));
         replay.record(vote(5_000_000_003L, FIRST));

@@ -167,7 +167,7 @@ class ReplicaRegressionTest {
      * that had just elected it.
      */
     @Test
-    void a_duplicate_of_the_promise_that_elected_a_leader_leaves_its_state_unchanged() {
+    void a_leader_ignores_a_duplicate_of_the_promise_that_completed_the_election() {
         Cluster cluster = Cluster.of(1, 2, 3);
         Cluster.Flight electing = promiseThatElects(cluster);
         cluster.deliver(electing);

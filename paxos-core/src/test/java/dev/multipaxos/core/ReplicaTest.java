@@ -175,7 +175,7 @@ class ReplicaTest {
     }
 
     @Test
-    void a_chosen_slot_is_announced_with_the_next_one_while_much_data_is_in_flight() {
+    void a_chosen_slot_is_not_announced_separately_while_much_data_is_in_flight() {
         Cluster cluster = chooseOneWhileInFlight("b".repeat(8 << 10));
         assertThat(cluster.network).noneMatch(flight -> flight.message() instanceof Heartbeat);
         cluster.settle();
@@ -277,7 +277,7 @@ class ReplicaTest {
 
     /** Covers the deliberate bug {@code cleared-is-empty} of the TLA+ model. */
     @Test
-    void a_slot_is_not_filled_with_a_no_op_if_a_promise_reports_it_as_chosen_but_omits_its_value() {
+    void a_slot_is_not_filled_with_a_no_op_if_a_promise_reports_it_as_chosen_but_omits_the_value() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();

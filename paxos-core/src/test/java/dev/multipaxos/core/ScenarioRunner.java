@@ -146,8 +146,9 @@ final class ScenarioRunner {
 
     /**
      * Ticks the followers until they consider their leader lost, and then ticks the given node until it has a quorum of
-     * pre-votes. Messages about elections or about dropping old slots from memory are discarded during that time,
-     * unless they belong to this campaign.
+     * pre-votes. All messages that the followers send in the first step are discarded. In the second step, the given
+     * node's new {@code Holds} messages are discarded, so that they cannot cause other nodes to evict slots from
+     * memory.
      */
     private void campaign(Node node) {
         List<Flight> before = List.copyOf(cluster().network);

@@ -53,7 +53,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void the_window_advances_with_the_lowest_pending_sequence() {
+    void the_window_advances_only_when_the_oldest_pending_call_is_removed() {
         open(7);
         Call first = add();
         Call second = add();

@@ -174,7 +174,7 @@ class HostBytesTest {
     }
 
     @Test
-    void the_address_of_a_peer_frame_is_read_from_its_head_and_the_frame_is_not_a_host_heartbeat() throws IOException {
+    void the_head_of_a_peer_frame_contains_the_address_and_is_not_mistaken_for_a_host_heartbeat() throws IOException {
         Envelope envelope = new Envelope(-1, BootstrapConfig.CATALOG, 10_002, 3, 0x77, 5, 6);
         for (Bytes head : List.of(
                 PeerCodec.head(envelope, new Message.Rejected(new Ballot(1, 2))),

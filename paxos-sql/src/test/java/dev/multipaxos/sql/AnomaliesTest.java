@@ -148,7 +148,7 @@ class AnomaliesTest {
     }
 
     @Test
-    void the_second_concurrent_insert_of_a_unique_value_fails_with_the_constraint_name() {
+    void the_second_concurrent_insert_of_a_unique_value_fails_and_the_error_contains_the_constraint_name() {
         List<Answer> answers = together(
                 sql -> sql.update("INSERT INTO child VALUES(1, 1, 'a')"),
                 sql -> sql.update("INSERT INTO child VALUES(2, 1, 'a')"));

@@ -121,7 +121,7 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void a_lost_batch_reports_each_group_once_with_all_its_slots_and_its_last_promise() throws Exception {
+    void a_lost_batch_causes_one_report_per_group_that_contains_the_slot_range_and_the_last_promise() throws Exception {
         int[] groups = new SplittableRandom(1).ints(33, 1, Integer.MAX_VALUE).toArray();
         for (int round = 1; round <= 2; round++) {
             for (int i = 0; i < groups.length; i++) {

@@ -351,6 +351,8 @@ class InspectionTest extends SmallSegments {
         assertThat(visitor.of("damage"))
                 .singleElement()
                 .asString()
-                .contains(line(only, JournalFiles.record(disk, only, 1)), "modified without the key");
+                .contains(
+                        line(only, JournalFiles.record(disk, only, 1)),
+                        "modified by a process that did not have the encryption key");
     }
 }

@@ -125,7 +125,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
-    void a_record_that_was_modified_without_the_key_is_reported_with_its_offset() throws Exception {
+    void the_error_for_a_tampered_encrypted_record_states_the_offset() throws Exception {
         storage.close();
         disk = new MemoryDisk();
         storage = fresh().withKeys(new Keys("2026"));

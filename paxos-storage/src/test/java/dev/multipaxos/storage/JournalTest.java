@@ -129,7 +129,7 @@ class JournalTest {
     }
 
     @Test
-    void a_write_of_zero_bytes_fails_with_the_name_of_the_segment() throws Exception {
+    void a_write_of_zero_bytes_fails_and_the_error_contains_the_segment_name() throws Exception {
         Fixture.start(storage);
         Stored.of(1, 1, 10).appendTo(storage);
         disk.writeBytesMax = 0;

@@ -214,7 +214,7 @@ class SnapshotLifecycleTest {
             new SnapshotLayout(IdentityFile.cluster(FOUNDING), name, Keyring.NONE, null).finish(0, chunk);
             chunk.get(disk.bytes(name.file()), 4_096, chunk.remaining());
             assertThatThrownBy(() -> Snapshots.read(encrypted, id))
-                    .hasMessageContainingAll("DAMAGED", "modified without the key");
+                    .hasMessageContainingAll("DAMAGED", "modified by a process that did not have the encryption key");
         }
     }
 

@@ -22,7 +22,7 @@ class EncryptedDirectoryTest {
     private Path temporary;
 
     @Test
-    void an_encrypted_directory_is_verified_without_the_key_and_its_values_are_dumped_with_it() throws IOException {
+    void verifying_an_encrypted_directory_needs_no_key_but_dumping_the_values_does() throws IOException {
         Path keys = Files.writeString(temporary.resolve("keys"), "2026 " + "ab".repeat(32) + "\n");
         Path directory = temporary.resolve("storage");
         try (FileStorage storage =

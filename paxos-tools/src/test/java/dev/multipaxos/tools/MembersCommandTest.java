@@ -84,7 +84,7 @@ class MembersCommandTest {
     }
 
     @Test
-    void unreachable_members_are_listed_with_the_reason() {
+    void the_list_of_unreachable_members_states_why_each_is_unreachable() {
         List<String> dead = Ports.freeAddresses(2);
         CommandOutput result = paxos("members", "--at", String.join(",", dead), "--timeout", "300ms");
         assertThat(result.code()).isEqualTo(3);
@@ -95,7 +95,7 @@ class MembersCommandTest {
     }
 
     @Test
-    void an_impossible_change_is_rejected_with_the_reason() {
+    void an_impossible_change_is_rejected_and_the_error_explains_why() {
         CommandOutput result = members("remove", "9");
         assertThat(result.code()).isEqualTo(1);
         assertThat(result.err()).contains("node 9 is not a member");

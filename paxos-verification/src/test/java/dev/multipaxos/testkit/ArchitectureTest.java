@@ -144,7 +144,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void the_runtime_depends_on_the_spi_but_not_on_its_implementations() {
+    void the_runtime_depends_on_the_spi_but_not_on_implementations_of_the_spi() {
         noClasses()
                 .that()
                 .resideInAnyPackage(RUNTIME + "..", API)

@@ -71,7 +71,7 @@ class AuthorizerTest {
     }
 
     @Test
-    void permitted_actions_succeed_and_other_actions_are_rejected_with_the_reason() {
+    void permitted_actions_succeed_and_other_actions_get_a_rejection_that_explains_why() {
         try (PaxosNode<Long, Long> node = started();
                 PaxosClient<Long, Long> client = client(addresses[0])) {
             assertThat(node.propose(1L, LONG).join()).isEqualTo(1);

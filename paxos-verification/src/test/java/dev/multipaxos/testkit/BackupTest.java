@@ -354,7 +354,7 @@ class BackupTest {
      * snapshot.
      */
     @Test
-    void an_unverified_snapshot_of_a_survivor_takes_precedence_over_its_votes() throws Exception {
+    void an_unverified_snapshot_of_a_survivor_takes_precedence_over_the_votes_of_that_survivor() throws Exception {
         Membership alone = members(1);
         MemoryStorage others = new MemoryStorage();
         try (PaxosNode<Long, Long> node = start(new Counter(), alone, others)) {
@@ -476,7 +476,7 @@ class BackupTest {
     }
 
     @Test
-    void a_corrupt_backup_or_an_invalid_restore_is_rejected_with_the_reason() throws Exception {
+    void a_corrupt_backup_or_an_invalid_restore_is_rejected_and_the_error_explains_why() throws Exception {
         Path file = root.resolve("backup");
         try (Service<Long, Long> service = service();
                 Operator operator = Operator.start(NettyTransport.tcp());

@@ -154,7 +154,7 @@ class CallbacksTest {
     }
 
     @Test
-    void a_leader_keeps_leading_while_a_callback_blocks_its_apply_thread() {
+    void a_leader_keeps_leading_while_a_callback_blocks_the_apply_thread() {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();
             CountDownLatch go = new CountDownLatch(1);
@@ -396,7 +396,7 @@ class CallbacksTest {
     }
 
     @Test
-    void a_snapshot_that_waits_for_another_snapshot_fails_with_the_reason(@TempDir Path directory) {
+    void a_snapshot_that_waits_for_another_snapshot_fails_and_the_error_explains_why(@TempDir Path directory) {
         CompletableFuture<PaxosNode<Long, Long>> started = new CompletableFuture<>();
         Writing machine = new Writing(() -> started.join().snapshot().join());
         try (PaxosNode<Long, Long> node = start(machine, directory)) {

@@ -224,7 +224,7 @@ class ClientServiceTest {
     }
 
     @Test
-    void a_follower_redirects_a_client_with_the_leader_and_the_member_addresses() throws Exception {
+    void a_redirect_from_a_follower_contains_the_leader_id_and_the_member_addresses() throws Exception {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();
             Client client = new Client(cluster, cluster.follower(leader));

@@ -60,7 +60,7 @@ class ClosedLeadersTest {
     }
 
     @Test
-    void a_transfer_to_a_node_that_cannot_lead_is_rejected_with_the_reason() {
+    void a_transfer_to_a_node_that_cannot_lead_is_rejected_and_the_error_explains_why() {
         try (Cluster cluster = cluster()) {
             int leader = cluster.awaitLeader();
             for (int asked : new int[] {leader, cluster.follower(leader)}) {

@@ -180,7 +180,7 @@ class FinishKeyRotationTest {
     }
 
     @Test
-    void an_idle_node_reports_a_lost_key_and_a_rotation_rescues_its_data() throws Exception {
+    void an_idle_node_reports_a_lost_key_and_a_rotation_rescues_the_encrypted_data() throws Exception {
         supply(1);
         PaxosNode<String, String> node = alone(encrypted(1));
         node.propose(SECRET, LONG).join();

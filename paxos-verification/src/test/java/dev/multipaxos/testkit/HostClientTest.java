@@ -161,7 +161,7 @@ class HostClientTest {
     }
 
     @Test
-    void requests_to_unknown_stopped_and_removed_groups_fail_with_the_reason_and_other_groups_work() {
+    void requests_to_unknown_stopped_and_removed_groups_fail_and_report_why_while_other_groups_work() {
         hosts.start(1, 2, 3);
         hosts.createCounters(2);
         try (HostClient client = through(1).start()) {

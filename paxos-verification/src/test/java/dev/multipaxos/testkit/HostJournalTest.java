@@ -132,7 +132,7 @@ class HostJournalTest {
     }
 
     @Test
-    void a_stopped_group_retains_no_journal_segment_and_resumes_after_its_bug_is_fixed() {
+    void a_stopped_group_retains_no_journal_segment_and_resumes_after_the_state_machine_is_fixed() {
         AtomicBoolean fixed = new AtomicBoolean();
         GroupType<Counter, Long, Long> type = GroupType.of(
                 "fragile",

@@ -117,7 +117,7 @@ class JoiningOverTcpTest {
 
     /** Both nodes find the id free, because both check it before the members know of either node. */
     @Test
-    void when_two_nodes_join_with_one_id_the_node_that_is_not_added_stops_with_the_reason() throws Exception {
+    void when_two_nodes_join_with_one_id_the_node_that_is_not_added_stops_and_reports_why() throws Exception {
         startAll();
         PaxosNode<Long, Long> one = cluster.join(new Member(4, after[0]), before);
         cluster.nodes.put(5, one); // Keeps the first node under another key, so the cluster closes both nodes.

@@ -69,7 +69,7 @@ class MembersTest {
     }
 
     @Test
-    void a_removed_member_stops_with_the_reason() throws Exception {
+    void a_removed_member_stops_and_reports_why() throws Exception {
         cluster.startAll();
         int leader = cluster.awaitLeader();
         cluster.join(4, "local:1", "local:2");
@@ -114,7 +114,7 @@ class MembersTest {
     }
 
     @Test
-    void an_impossible_or_cancelled_change_fails_with_the_reason() throws Exception {
+    void an_impossible_or_cancelled_change_fails_and_the_error_explains_why() throws Exception {
         SteadyLeader.start(cluster);
         assertThatThrownBy(() -> get(cluster.node(1).members().remove(9).future()))
                 .hasCauseInstanceOf(PaxosException.NotExecuted.class)

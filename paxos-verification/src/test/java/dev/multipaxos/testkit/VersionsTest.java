@@ -246,7 +246,7 @@ class VersionsTest {
     }
 
     @Test
-    void a_member_that_is_rolled_back_below_the_cluster_version_fails_to_start_with_the_reason() {
+    void a_member_that_is_rolled_back_below_the_cluster_version_fails_to_start_and_reports_why() {
         bootstrap(3);
         awaitVersion(3);
         assertThat(versionAt(2)).isEqualTo(3);

@@ -53,7 +53,7 @@ class ConfigurationIT {
     }
 
     @Test
-    void a_server_of_another_cluster_is_refused_with_the_reason_and_the_cluster_keeps_working() {
+    void a_server_of_another_cluster_gets_a_refusal_that_explains_why_and_the_cluster_keeps_working() {
         cluster.start();
         SortedMap<Integer, String> members = new TreeMap<>(cluster.addresses());
         members.put(2, "127.0.0.1:" + FreePorts.find(1).get(0));

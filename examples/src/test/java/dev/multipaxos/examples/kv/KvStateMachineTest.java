@@ -128,7 +128,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void an_oversized_key_or_value_is_refused_with_the_limit_and_has_no_effect() {
+    void an_oversized_key_or_value_has_no_effect_and_the_error_states_the_limit() {
         String large = "x".repeat(KvStateMachine.VALUE_CHARS_MAX);
         apply(new Put("a", large));
         long hash = status(store).contentHash();

@@ -49,7 +49,7 @@ class BuildFingerprintTest {
     }
 
     @Test
-    void the_fingerprint_depends_on_the_classes_of_a_jar_but_not_on_its_location() throws Exception {
+    void the_fingerprint_depends_on_the_classes_of_a_jar_but_not_on_the_location_of_the_jar() throws Exception {
         Path first = jar("first release.jar", "one");
         BuildFingerprint program = of(first);
         assertThat(program.isKnown()).isTrue();

@@ -225,7 +225,7 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void the_first_differing_result_is_located_with_the_digest_of_the_disagreeing_member() {
+    void the_digest_of_the_disagreeing_member_is_used_to_locate_the_first_differing_result() {
         own(10, 6);
         other(2, 10, 6);
         other(3, 10, 6);

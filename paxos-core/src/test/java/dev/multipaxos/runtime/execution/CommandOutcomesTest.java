@@ -75,7 +75,7 @@ class CommandOutcomesTest {
     }
 
     @Test
-    void a_command_that_is_not_executed_gets_a_status_with_the_reason() {
+    void a_command_that_is_not_executed_gets_a_status_that_explains_why() {
         assertEnds(Command.Kind.APPLY, 2, 2, Status.OK);
         assertEnds(Command.Kind.APPLY, 1, 1, Status.ALREADY_ACKNOWLEDGED);
         assertEnds(Command.Kind.APPLY, 2L + SessionRules.STANDARD.window(), 2, Status.OUTSIDE_WINDOW);

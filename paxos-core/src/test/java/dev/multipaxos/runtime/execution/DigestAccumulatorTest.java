@@ -82,7 +82,7 @@ class DigestAccumulatorTest {
     }
 
     @Test
-    void an_interval_ends_where_log_time_passes_a_multiple_of_its_length() {
+    void a_digest_interval_ends_when_log_time_reaches_a_multiple_of_the_interval_length() {
         DigestAccumulator digestAccumulator = digestAccumulator();
         assertThat(digestAccumulator.endBefore(0, 1_700_000_000_000L)).isTrue();
         assertThat(digestAccumulator.endBefore(10_000, 19_999)).isFalse();

@@ -95,7 +95,7 @@ class LogEventsTest {
     }
 
     @Test
-    void a_timer_fires_once_before_the_commands_of_the_first_slot_that_reaches_its_deadline() {
+    void a_timer_fires_once_before_the_commands_of_the_first_slot_that_reaches_the_timer_deadline() {
         begin();
         execute(10, command(Kind.OPEN, 0));
         execute(20, timer(2, 1, 50));
@@ -150,7 +150,7 @@ class LogEventsTest {
     }
 
     @Test
-    void a_session_that_exceeds_its_result_bytes_ends_after_the_command() {
+    void a_session_ends_after_a_command_makes_the_stored_results_exceed_the_byte_limit() {
         begin();
         execute(10, command(Kind.OPEN, 0));
         execute(20, timer(2, 1, 99), timer(2, 2, 99), timer(2, 3, 99), timer(2, 4, 99), timer(2, 5, 99));
@@ -174,7 +174,7 @@ class LogEventsTest {
     }
 
     @Test
-    void an_exception_from_a_timer_stops_the_node_with_the_slot_and_advice() {
+    void a_timer_that_throws_causes_a_fatal_error_that_states_the_slot_and_gives_advice() {
         StateMachine<Long, Long> clumsy = new StateMachine<>() {
             @Override
             public Long apply(Context at, Long command) {

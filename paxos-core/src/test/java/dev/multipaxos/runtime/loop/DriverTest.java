@@ -69,7 +69,7 @@ class DriverTest {
     }
 
     @Test
-    void a_turn_requests_one_fsync_and_sends_its_votes_in_one_message_afterwards() {
+    void a_turn_requests_one_fsync_and_then_sends_all_votes_in_one_message() {
         Follower follower = new Follower();
         follower.accept(1);
         follower.accept(2);

@@ -99,7 +99,7 @@ class LogClockTest {
     }
 
     @Test
-    void a_timer_is_due_again_only_a_second_after_its_batch_was_proposed() {
+    void a_timer_is_not_due_again_until_one_second_after_a_batch_was_proposed_for_the_timer() {
         timer = wall + 100;
         run(90);
         assertThat(clock.isTimerDue()).isFalse();

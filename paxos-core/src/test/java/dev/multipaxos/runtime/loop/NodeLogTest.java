@@ -66,7 +66,7 @@ class NodeLogTest {
     }
 
     @Test
-    void a_log_line_of_a_group_has_the_group_prefix_and_the_level_set_by_its_host() {
+    void a_log_line_of_a_group_has_the_group_prefix_and_the_level_that_the_host_sets() {
         NodeLog.setLogContext(new Quiet("group {}: "));
         log.info("node {} leads", 3);
         log.warn("node {} lags", 3);

@@ -103,7 +103,7 @@ class BootstrapBarrierTest {
     }
 
     @Test
-    void a_refusal_for_a_different_storage_id_stops_the_node_only_if_its_own_storage_id_is_unconfirmed() {
+    void a_refusal_for_a_different_storage_id_stops_the_node_only_if_the_local_storage_id_is_unconfirmed() {
         StorageRefused refused = Objects.requireNonNull(wait(3, false).judge(refusal(Cause.ANOTHER_STORAGE)));
         assertThat(refused.reason()).isEqualTo(Reason.LOST_MEMORY);
         assertThat(refused)
@@ -124,7 +124,7 @@ class BootstrapBarrierTest {
     }
 
     @Test
-    void a_joined_node_whose_id_is_taken_stops_with_the_advice_to_use_a_new_id() {
+    void a_joined_node_whose_id_is_taken_stops_and_the_error_advises_a_new_id() {
         BootstrapConfig founding = HeapSnapshots.FOUNDING;
         NodeIdentity joined = NodeIdentity.of(4, founding, BootstrapConfigCodec.encode(founding), STORAGE, 1, 1);
         BootstrapBarrier wait = new BootstrapBarrier(joined, asked::add, true, ASK_NANOS, 0);

@@ -189,7 +189,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_different_bootstrap_configuration_is_refused_with_the_differences() {
+    void a_different_bootstrap_configuration_is_refused_and_the_error_lists_the_differences() {
         BootstrapConfig other = new BootstrapConfig(1, 512, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
         assertRefused(
                 judge(0, hello(2, other, 0xb2)),
@@ -198,7 +198,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_bootstrap_mismatch_names_each_differing_member_with_the_values_of_both_nodes() {
+    void a_bootstrap_mismatch_lists_each_difference_and_shows_the_values_of_both_nodes() {
         List<Founder> moved = List.of(new Founder(1, "a:1"), new Founder(2, "b:22"), new Founder(4, "d:4"));
         BootstrapConfig other = new BootstrapConfig(1, 1_024, 1 << 20, 4 << 20, "flexible", 3, 1, moved);
         assertRefused(
@@ -284,7 +284,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_peer_below_the_cluster_feature_level_is_refused_with_the_required_version() {
+    void a_peer_below_the_cluster_feature_level_is_refused_and_the_error_states_the_required_version() {
         handshake.require(new FeatureLevels(1, 3, 0, 0));
 
         assertThat(handshake

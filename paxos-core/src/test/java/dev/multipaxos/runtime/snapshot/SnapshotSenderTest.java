@@ -26,7 +26,7 @@ class SnapshotSenderTest {
     }
 
     @Test
-    void a_snapshot_that_covers_the_missing_slot_is_offered_and_no_newer_one_is_offered_during_its_transfer() {
+    void a_snapshot_that_covers_the_missing_slot_is_offered_and_no_newer_one_is_offered_during_the_transfer() {
         sender.onMissing(3, 50);
         request(id, 0, PART);
         store.put(70, new byte[10]);

@@ -300,7 +300,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void a_transfer_restarts_with_a_newer_snapshot_if_its_snapshot_was_deleted() {
+    void a_transfer_restarts_with_a_newer_snapshot_if_the_original_snapshot_was_deleted() {
         SnapshotStore.Id old = stores[1].put(50, content(1, 20_000));
         bulkIsFull = true;
         pass(2 * SECOND);

@@ -161,7 +161,7 @@ class SnapshotVerificationTest {
     }
 
     @Test
-    void a_partly_read_snapshot_is_promoted_if_the_log_never_contained_its_slots() throws Exception {
+    void a_partly_read_snapshot_is_promoted_if_the_log_never_contained_the_covered_slots() throws Exception {
         SnapshottingNode node = startedInPart(5);
         assertThat(store.latest(1)).isEqualTo(store.ids.get(5L)).isNotNull();
         assertThat(node.trimmedUpTo()).isEqualTo(5);
@@ -169,7 +169,8 @@ class SnapshotVerificationTest {
 
     @Test
     @Timeout(60)
-    void an_unverified_snapshot_is_written_only_after_the_journal_records_its_slots_as_chosen() throws Exception {
+    void an_unverified_snapshot_is_written_only_after_the_journal_records_the_covered_slots_as_chosen()
+            throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         node.executeUpTo(5);
         node.recordChosenUpTo(4);

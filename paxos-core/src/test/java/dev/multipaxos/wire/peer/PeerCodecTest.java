@@ -45,7 +45,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void the_journal_shares_the_body_with_the_frames() {
+    void a_journal_record_uses_the_bytes_of_a_batch_without_copying_them() {
         assertThat(RecordCodec.body(new dev.multipaxos.core.Record.Accepted(7, BALLOT, BATCH)))
                 .isSameAs(BATCH.commands());
         assertThat(RecordCodec.body(new dev.multipaxos.core.Record.Chosen(7, BATCH)))

@@ -86,7 +86,7 @@ class TimeTest {
     }
 
     @Test
-    void a_clock_failure_on_the_host_reaches_the_client_with_its_reason() {
+    void a_client_learns_why_the_clock_of_the_host_failed() {
         DirectoryMachine directory = new DirectoryMachine(() -> {
             throw new RangesException.WrongClock("chronyd is away");
         });

@@ -133,7 +133,7 @@ public final class StorageErrors {
     }
 
     public static StorageException forgedSnapshot(String file, long offset) {
-        return damagedSnapshot(file, offset, "it was modified without the key", null);
+        return damagedSnapshot(file, offset, "it was modified by a process that did not have the encryption key", null);
     }
 
     public static StorageException unreadSnapshot(String file, long offset, IOException cause) {

@@ -308,7 +308,7 @@ public final class Inspection {
         }
         Bytes body = scan.body(cipher);
         if (body == null) {
-            visitor.damage(name, at, "the record was modified without the key");
+            visitor.damage(name, at, "the record was modified by a process that did not have the encryption key");
         } else {
             visitor.record(name, at, scan.group(), scan.kind(), scan.slotFrom(), scan.slotTo(), body);
         }

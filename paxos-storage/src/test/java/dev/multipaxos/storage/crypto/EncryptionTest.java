@@ -408,7 +408,7 @@ class EncryptionTest {
     @ParameterizedTest
     @ValueSource(
             ints = {RecordLayout.SLOT_TO, RecordLayout.BODY_LENGTH, RecordLayout.BODY_LENGTH + 3, RecordLayout.BODY})
-    void a_record_that_was_modified_without_the_key_is_reported_as_corrupt(int place) throws Exception {
+    void a_tampered_encrypted_record_is_reported_as_corrupt(int place) throws Exception {
         startAndAppend(keys, 2);
         try (FileStorage storage = on(disk, keys)) { // this restart marks the record as durable
             Fixture.start(storage);

@@ -108,7 +108,7 @@ class FullDiskReserveTest {
     }
 
     @Test
-    void the_journal_continues_in_the_minimal_reserve_when_its_first_segment_is_full() throws StorageException {
+    void the_journal_continues_in_the_minimal_reserve_when_the_first_journal_segment_is_full() throws StorageException {
         try (FileStorage storage = started()) {
             fillDisk();
             while (disk.journals().size() < 2) {

@@ -109,7 +109,7 @@ class SegmentPreallocatorTest extends SmallSegments {
     }
 
     @Test
-    void a_disk_is_full_once_the_journal_takes_its_last_free_space() throws Exception {
+    void a_disk_is_full_once_the_journal_takes_the_last_free_space() throws Exception {
         write(1, 2);
         setFreeBytes(SEGMENT_BYTES + DiskReserve.SMALL_BYTES - 1);
         write(1, 1);

@@ -140,7 +140,8 @@ class RecoveryTest {
 
     @Tag("long")
     @Test
-    void a_flipped_bit_in_data_marked_as_durable_is_reported_as_corruption_with_its_location() throws Exception {
+    void a_flipped_bit_in_data_marked_as_durable_is_reported_as_corruption_and_the_error_states_the_location()
+            throws Exception {
         int[] last = lastBatch();
         MemoryDisk marked = Fixture.written(BATCHES);
         String first = marked.journals().get(0);

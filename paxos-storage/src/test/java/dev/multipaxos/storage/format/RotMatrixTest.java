@@ -679,7 +679,7 @@ class RotMatrixTest {
 
     /** The only sign that the manifest is stale is that the journal has a higher boot count (number of starts). */
     @Test
-    void a_stale_manifest_with_the_same_segments_does_not_restore_an_old_boot_count() throws Exception {
+    void a_stale_manifest_that_lists_the_current_segments_does_not_restore_an_old_boot_count() throws Exception {
         Directory directory = new Directory(null);
         directory.start();
         directory.write(1, 40);

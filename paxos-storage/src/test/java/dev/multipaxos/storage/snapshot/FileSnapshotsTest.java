@@ -113,7 +113,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void a_replaced_snapshot_is_deleted_when_its_reader_closes_or_when_its_successor_is_read_after_a_restart()
+    void a_replaced_snapshot_is_deleted_when_its_reader_closes_or_when_the_newer_snapshot_is_read_after_a_restart()
             throws Exception {
         SnapshotStore.Id old = commit(storage, 1, 4, content(4, 100));
         SnapshotStore.Reader reader = Objects.requireNonNull(storage.snapshots().open(old));

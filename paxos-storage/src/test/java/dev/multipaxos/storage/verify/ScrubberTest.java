@@ -135,7 +135,7 @@ class ScrubberTest {
     }
 
     @Test
-    void corruption_in_a_sealed_segment_is_reported_with_the_end_position_of_the_segment() {
+    void a_report_of_corruption_in_a_sealed_segment_includes_the_end_position_of_the_segment() {
         for (String name : sealed()) {
             SegmentHeader header = Objects.requireNonNull(header(name));
             byte[] bytes = disk.bytes(name);

@@ -61,7 +61,7 @@ class RandomHistoriesTest {
     // ---- histories of a linearizable object ----
 
     @Test
-    void the_history_of_an_atomic_object_is_linearizable_and_its_log_explains_it() {
+    void the_history_of_an_atomic_object_is_linearizable_and_consistent_with_the_execution_log() {
         for (long seed = 1; seed <= 200; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             AtomicRun<?, Command<String, Integer>, Optional<Integer>> run = AtomicRun.run(

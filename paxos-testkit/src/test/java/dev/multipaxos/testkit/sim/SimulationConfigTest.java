@@ -73,7 +73,8 @@ class SimulationConfigTest {
                 "skip=1..2..3         | skip: '2..3' is not a number",
                 "commands=-1          | commands: '-1' is not a number"
             })
-    void an_invalid_configuration_is_rejected_with_the_valid_options(String text, String expectedMessage) {
+    void an_invalid_configuration_is_rejected_and_the_error_lists_the_valid_options(
+            String text, String expectedMessage) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> SimulationConfig.parse(text))
                 .withMessageStartingWith(expectedMessage);

@@ -105,7 +105,7 @@ class NettyOptionsTest {
         "a b:7001, has no valid host",
         "[::1:7001, has an IPv6 address without brackets"
     })
-    void an_invalid_address_is_refused_with_the_reason(String text, String reason) {
+    void an_invalid_address_is_refused_and_the_error_explains_why(String text, String reason) {
         assertThatThrownBy(() -> HostPort.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("'" + text + "' " + reason)

@@ -31,8 +31,8 @@ final class EventMutants {
                 runtime(
                                 "execution/LogEvents",
                                 "TIMER_FORGOTTEN_BY_A_RESTART",
-                                "a timer fires only if it was already set at an earlier slot since the last"
-                                        + " restart",
+                                "a member fires a due timer only if it saw a pending timer in the previous"
+                                        + " batch, so a member that has just restarted fires the timer late",
                                 "    void fire(ApplyContext at) {\n",
                                 """
                                     private long seen = NEVER;
@@ -67,6 +67,6 @@ final class EventMutants {
                                 "return timer <= now()",
                                 "return timer < 0")
                         .foundBy(
-                                "runtime.loop.LogClockTest.a_timer_is_due_again_only_a_second_after_its_batch_was_proposed"));
+                                "runtime.loop.LogClockTest.a_timer_is_not_due_again_until_one_second_after_a_batch_was_proposed_for_the_timer"));
     }
 }

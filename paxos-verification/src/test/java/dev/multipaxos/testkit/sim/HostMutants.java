@@ -216,7 +216,7 @@ final class HostMutants {
                                         + " of sessions",
                                 "!LogEvents.handlesSessionEnd(settings.stateMachine())",
                                 "true")
-                        .foundBy(REST + "a_session_that_the_state_machine_tracks_is_renewed_until_its_host_dies"),
+                        .foundBy(REST + "a_host_renews_a_session_that_the_state_machine_tracks_until_the_host_dies"),
                 Mutant.runtime(
                                 "node/HostedNode",
                                 "IDLE_SESSION_RENEWED",

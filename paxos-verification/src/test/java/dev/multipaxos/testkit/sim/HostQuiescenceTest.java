@@ -74,7 +74,7 @@ class HostQuiescenceTest {
     }
 
     @Test
-    void a_session_that_the_state_machine_tracks_is_renewed_until_its_host_dies() {
+    void a_host_renews_a_session_that_the_state_machine_tracks_until_the_host_dies() {
         bootstrapWithLongTicks();
         int group = world.create(Ledger.Kind.HOLDING, "a");
         int follower = world.leader("a") % 3 + 1;

@@ -47,6 +47,6 @@ final class LevelMutants {
                                 "return member.levels().covers(required)",
                                 "return member.levels().level() >= 0")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.a_peer_below_the_cluster_feature_level_is_refused_with_the_required_version"));
+                                "runtime.peer.HandshakeTest.a_peer_below_the_cluster_feature_level_is_refused_and_the_error_states_the_required_version"));
     }
 }

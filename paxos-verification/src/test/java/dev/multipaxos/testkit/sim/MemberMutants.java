@@ -25,7 +25,7 @@ final class MemberMutants {
                                 "return merging != null\n                && slot <= learner.chosenUpTo() + parameters.alpha()",
                                 "return merging != null\n                && slot <= learner.chosenUpTo() + parameters.alpha() + 1")
                         .foundBy(
-                                "core.DecidersTest.a_recovered_value_beyond_the_window_is_not_proposed_until_its_configuration_is_known"),
+                                "core.DecidersTest.a_recovered_value_beyond_the_window_is_not_proposed_until_the_configuration_for_that_slot_is_known"),
                 core(
                                 "Proposer",
                                 "COUNT_BY_NEWEST_CONFIGURATION",
@@ -56,7 +56,7 @@ final class MemberMutants {
                                 "&& merging.decides(slot, members.of(slot));",
                                 "&& merging.decides(slot, members.of(learner.chosenUpTo() + 1));")
                         .foundBy(
-                                "core.DecidersTest.a_leader_does_not_propose_to_a_new_configuration_before_its_members_have_promised"),
+                                "core.DecidersTest.a_leader_does_not_propose_to_a_new_configuration_before_the_new_members_have_promised"),
                 core(
                                 "VoterSet",
                                 "HALF_A_ZONE_VOTES",
@@ -114,7 +114,7 @@ final class MemberMutants {
                                 "forget.accept(seat);",
                                 "")
                         .foundBy(
-                                "core.DecidersTest.a_promise_is_discarded_when_the_log_records_a_different_storage_id_for_its_sender"),
+                                "core.DecidersTest.a_promise_is_discarded_when_the_log_records_a_different_storage_id_for_the_promising_node"),
                 core(
                                 "Members",
                                 "TWIN_CAMPAIGNS",
@@ -194,7 +194,7 @@ final class MemberMutants {
                                 "ROUND_CONFIRMED_BY_ANOTHER_CONFIGURATION",
                                 "a read is confirmed by the latest configuration instead of the one in"
                                         + " effect when its round began",
-                                "                && asking.getFirst()\n" + "                        .voterSet()\n",
+                                "                && asking.getFirst()\n                        .voterSet()\n",
                                 "                && members.latest()\n")
                         .foundBy(
                                 "core.ChangingLeadersTest.a_read_must_be_confirmed_by_the_voters_at_the_start_of_its_round"));

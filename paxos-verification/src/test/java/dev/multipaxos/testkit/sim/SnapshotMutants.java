@@ -182,7 +182,7 @@ final class SnapshotMutants {
                                 "if (proposer.hasProposedUpTo(upTo)) {",
                                 "if (upTo < 0) {")
                         .foundBy(
-                                "core.InstalledTest.a_leader_steps_down_and_abandons_its_ballot_if_a_snapshot_covers_its_own_proposal"),
+                                "core.InstalledTest.a_leader_steps_down_and_abandons_its_ballot_if_a_snapshot_covers_a_pending_proposal"),
                 core(
                                 "Learner",
                                 "INSTALL_NOT_RECORDED",

@@ -19,7 +19,7 @@ enum PlantedBug {
      * A journal record is reported as durable as soon as it is appended. The report goes to the driver, which holds
      * back messages until their records are durable.
      */
-    ANSWER_BEFORE_DURABLE("durable before said", 2, new ModelFault() {
+    ANSWER_BEFORE_DURABLE("durable before sent", 2, new ModelFault() {
         @Override
         public boolean answersBeforeDurable() {
             return true;

@@ -73,7 +73,7 @@ class ClientChangeTest extends LeakChecked {
     }
 
     @Test
-    void a_change_is_sent_to_the_leader_and_its_progress_is_tracked_until_it_completes() throws Exception {
+    void a_client_sends_a_change_to_the_leader_and_tracks_the_change_to_completion() throws Exception {
         cluster.lead(2);
         cluster.changeHandler = changeRequest -> waiting(changeRequest, 4, 0, "node 4 does not respond");
         try (PaxosClient<String, String> client = client(1)) {

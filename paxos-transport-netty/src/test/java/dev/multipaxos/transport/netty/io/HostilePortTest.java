@@ -310,7 +310,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void a_new_connection_from_a_node_replaces_its_old_connection() throws IOException {
+    void a_new_connection_replaces_the_old_connection_from_the_same_node() throws IOException {
         try (RawSocket old = RawSocket.admitted(node, 5);
                 RawSocket young = RawSocket.admitted(node, 5)) {
             assertThat(old.isClosed()).isTrue();

@@ -171,7 +171,7 @@ class OneShotRequestTest extends LeakChecked {
     }
 
     @Test
-    void a_request_fails_with_the_reason_if_the_server_refuses_the_connection() throws Exception {
+    void a_request_fails_and_reports_why_if_the_server_refuses_the_connection() throws Exception {
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
             try (RawSocket server = accept()) {
@@ -182,7 +182,7 @@ class OneShotRequestTest extends LeakChecked {
     }
 
     @Test
-    void a_request_fails_with_the_reason_if_the_server_responds_with_a_handshake_refusal() throws Exception {
+    void a_request_fails_and_reports_why_if_the_server_refuses_the_handshake() throws Exception {
         Bytes refusal = HelloCodec.encode(new Hello.Refusal(Hello.PROTOCOL_VERSION, "you were removed"));
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
