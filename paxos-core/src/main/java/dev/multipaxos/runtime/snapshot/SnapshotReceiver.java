@@ -72,7 +72,7 @@ final class SnapshotReceiver {
     private boolean installing;
     private long keptAliveNanos;
     private long executed;
-    private long executedNanos; // The time at which the last executed slot changed most recently.
+    private long executedNanos; // The time at which the executed slot last advanced.
     private long notBeforeNanos;
     private int failures;
 

@@ -9,8 +9,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the order of transactions that the database claims. The transactions that are known to have taken effect are
- * replayed in timestamp order against a single map.
+ * Checks that the database's timestamps give a valid order of the transactions. The transactions that are known to have
+ * taken effect are replayed in timestamp order against a single map.
  */
 final class Replay {
 

@@ -99,7 +99,7 @@ class TlsTest extends LeakChecked {
     /** Node 2 has a P-256 key, so it must also accept a kind of key that it does not have itself. */
     @ParameterizedTest
     @CsvSource({"Ed25519, 255", "EC, 521"})
-    void nodes_with_keys_that_boringssl_rejects_connect_although_tcnative_is_present(String algorithm, int bits)
+    void nodes_connect_with_tcnative_present_even_if_boringssl_rejects_their_key_type(String algorithm, int bits)
             throws IOException {
         assumeTrue(OpenSsl.isAvailable(), "netty-tcnative cannot be loaded here");
         Instant until = Instant.now().plus(Authority.LONG);
