@@ -13,7 +13,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Base class for tests with a few records per segment. Background tasks run only when the test runs them. */
-@SuppressWarnings({"exports", "missing-explicit-ctor"}) // Public only for tests in other packages.
+// This class is public only for tests in other packages.
+@SuppressWarnings({"exports", "missing-explicit-ctor", "this-escape"})
 public abstract class SmallSegments {
     public MemoryDisk disk = new MemoryDisk();
     public final Queue<Runnable> background = new ArrayDeque<>();
