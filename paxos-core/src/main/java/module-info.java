@@ -18,6 +18,10 @@ module dev.multipaxos {
             dev.multipaxos.ranges,
             dev.multipaxos.sql,
             dev.multipaxos.transport.netty;
+    exports dev.multipaxos.service to
+            dev.multipaxos.sql,
+            dev.multipaxos.testkit,
+            dev.multipaxos.transport.netty;
     exports dev.multipaxos.session to
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.runtime.execution to

@@ -1,0 +1,42 @@
+package dev.multipaxos.service;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A state machine that responds to queries asynchronously, and whose members can send requests to the leader. A node
+ * with such a state machine raises the cluster to feature level 8 once every member supports that level.
+ *
+ * @param <C> the type of commands and requests
+ * @param <R> the type of results and responses
+ */
+public interface RequestService<C, R> {
+
+    /**
+     * Delivers the response to one request. Any thread may call its methods; only the first response counts.
+     *
+     * @param <R> the type of the response
+     */
+    interface Responder<R> {
+        /** Sends the response, which must fit into a frame. */
+        void respond(R response);
+
+        /** Tells the caller to send the request to the leader. */
+        void redirect();
+
+        /** {@return why the caller may not propose commands; null if it may} This asks the authorizer. */
+        @Nullable
+        String writeRefusal();
+    }
+
+    /** Receives the link to the node. Called once, before the store is opened. The link works once the node runs. */
+    void attach(ServiceLink<C, R> link);
+
+    /**
+     * Handles a client's query, or a request that another member has sent with {@link ServiceLink#callLeader}. Runs on
+     * the apply thread between two slots, after the wait that the query's consistency requires, and must not block. A
+     * request may arrive more than once, and at any member. The response is not checked against the leader's lease.
+     *
+     * @return false to pass a client's query to {@code StateMachine.query} instead; the responder is then not used
+     */
+    boolean serve(C request, Responder<R> responder);
+}
