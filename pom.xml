@@ -61,7 +61,7 @@
     <oldest-libraries.phase>none</oldest-libraries.phase>
     <planted-bugs.phase>none</planted-bugs.phase>
     <searches.phase>none</searches.phase>
-    <!-- The long seeded or exhaustive searches. They only compute, and their results do not depend on the JDK. -->
+    <!-- The long tests, mostly seeded or exhaustive searches. Some use sockets, so leak detection stays on. -->
     <searches>
       ChangingMembersTest, HostileBytesTest, LongOutageTest, PermanentLinkFailuresTest, RandomSchedulesTest,
       CrashEnumerationTest, RotMatrixTest, SnapshotCrashTest,
@@ -338,7 +338,7 @@
               </goals>
               <configuration>
                 <forkCount>2</forkCount>
-                <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC ${test.reads}</argLine>
+                <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -Dio.netty.leakDetection.level=paranoid ${test.reads}</argLine>
                 <includes>
                   <include>${searches}</include>
                 </includes>
