@@ -63,7 +63,7 @@ class DirectWritesTest {
         assertThat(sources).noneMatch(ByteBuffer::hasRemaining);
     }
 
-    /** Reads the entire file through the page cache, so that the next write makes cached pages stale. */
+    /** Checks the file's content. The read fills the page cache, which the next direct write must then invalidate. */
     private void assertHolds(String name, byte[] expected) throws IOException {
         assertThat(Files.readAllBytes(temp.resolve(name))).isEqualTo(expected);
     }
@@ -118,7 +118,7 @@ class DirectWritesTest {
         DiskFile plain = disk.open("file", true);
         try (DiskFile direct = disk.forJournal("file", plain)) {
             assertThatThrownBy(plain::size).isInstanceOf(ClosedChannelException.class);
-            // the test can detect an fsync only by the exception that an interrupt causes
+            // An fsync has no visible effect, but it fails on an interrupted thread. The failure shows that it ran.
             Thread.currentThread().interrupt();
             assertThatThrownBy(() -> direct.force(false)).isInstanceOf(ClosedByInterruptException.class);
         } finally {
