@@ -210,8 +210,8 @@ public final class Keyring {
     }
 
     /**
-     * Checks that a key is still supplied. A key that was never supplied is ignored, because such a key belongs to a
-     * discarded snapshot, which is not read at startup.
+     * Checks that a key is still supplied. Keys that were never supplied are skipped: only discarded snapshots use
+     * them, and startup does not read those.
      */
     private void checkSupplied(StorageKeys keys, String id) throws StorageException {
         SecretKey before = known.get(id);

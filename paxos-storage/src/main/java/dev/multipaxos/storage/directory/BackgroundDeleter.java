@@ -40,8 +40,8 @@ public final class BackgroundDeleter {
      */
     public void remove(List<String> names) {
         background.execute(() -> {
-            // The caller has renamed the files. After a crash, a truncated file must never reappear under the name that
-            // it had before that rename.
+            // Make the caller's renames durable before truncating the files. Otherwise a crash could leave a truncated
+            // file under its original name.
             boolean named = syncDirectory();
             for (String name : names) {
                 remove(name, named);

@@ -168,8 +168,8 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     }
 
     /**
-     * {@return a new state machine that belongs to no node; even if it is durable, the caller uses it as if it were
-     * not}
+     * {@return a new state machine that belongs to no node} A durable state machine is wrapped, so that the caller can
+     * use it like an ordinary one.
      */
     StateMachine<C, R> machine() {
         Store files = new Store(places);

@@ -561,8 +561,8 @@ final class InvariantChecker {
 
     /**
      * Checks a node that considers a slot chosen. {@code ballot} is the node's own ballot, or zero if the node has
-     * none. The check applies if the node proposed a value in that slot at that ballot, and no node knew earlier that
-     * the slot was chosen. In that case, a phase-2 quorum must have voted at exactly that ballot.
+     * none. A node that is the first to consider its own proposal chosen must have votes from a phase-2 quorum at
+     * exactly that ballot.
      */
     void counted(int node, long number, Ballot ballot) {
         Proposal own = number > executed ? slot(number).at(ballot) : null;

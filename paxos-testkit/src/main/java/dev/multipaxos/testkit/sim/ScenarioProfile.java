@@ -66,7 +66,7 @@ enum ScenarioProfile {
         return this == TRANSFERS || this == DAMAGE;
     }
 
-    /** {@return a number n, meaning that the current leader is repeatedly isolated in one of every n runs} */
+    /** {@return n, where one run in n isolates the current leader repeatedly} */
     int duelsEvery() {
         return this == TRANSFERS ? 2 : 4;
     }

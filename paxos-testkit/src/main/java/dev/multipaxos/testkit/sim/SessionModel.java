@@ -331,8 +331,8 @@ final class SessionModel {
     }
 
     /**
-     * {@return whether any session that is open after the given slot has never received the renewal that a leader
-     * grants after an outage; the slot must have been executed}
+     * {@return whether any open session has never been renewed by a leader after an outage} The sessions are those
+     * after the given slot, which must have been executed.
      */
     boolean hasSessionWithoutGrace(long slot) {
         return sessionsAfter(slot).stream().anyMatch(session -> !graced.contains(session.id()));

@@ -1,10 +1,9 @@
 package dev.multipaxos.testkit.sim;
 
 /**
- * Situations that a thorough simulation should reach at least occasionally. They serve as coverage points. A situation
- * is not an error, but a simulation that never reaches a situation has not tested the code that handles that situation.
- * All situations are detected from outside the nodes, by observing messages, journal records and each replica's visible
- * state.
+ * Situations that a thorough simulation should reach at least occasionally. They serve as coverage points. Reaching one
+ * is not an error: it shows that the simulation has tested the code that handles it. All situations are detected from
+ * outside the nodes, by observing messages, journal records and each replica's visible state.
  */
 public enum Situation {
     // ---- elections ----

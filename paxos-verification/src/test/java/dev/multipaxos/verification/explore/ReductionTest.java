@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Explores a cluster with and without the explorer's state reduction, and checks that both runs reach the same
  * combinations of promises, votes and chosen values. Two combinations count as equal if they differ only in the names
- * of the ballots and of the two proposers. Once the last election has started, a vote at a ballot below the node's
- * promised ballot is not compared, because the reduction assumes that such votes no longer matter.
+ * of the ballots and of the two proposers. Once the last election has started, the reduction drops a node's votes below
+ * its promised ballot, so the test does not compare them.
  */
 class ReductionTest {
 
