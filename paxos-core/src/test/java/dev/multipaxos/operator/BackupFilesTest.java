@@ -101,7 +101,7 @@ class BackupFilesTest {
     @Test
     void an_encrypted_backup_that_is_edited_and_given_valid_checksums_is_refused() throws IOException {
         Path file = samples(true).backup(10);
-        // A header, three parts, an authenticated end marker and a plain one.
+        // The file has a header, three data parts, and two end markers: one authenticated and one plain.
         byte[] original = Files.readAllBytes(file);
         forge(file, original, parts -> {});
         assertThat(BackupReport.verify(file, KEYS).isIntact()).isTrue();

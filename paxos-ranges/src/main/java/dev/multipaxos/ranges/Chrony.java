@@ -40,8 +40,8 @@ final class Chrony implements IntervalClock {
     private static final Duration SECOND = Duration.ofSeconds(1);
 
     /**
-     * The margin around a leap second. It allows for a deleted second before midnight, and for a clock that is off by
-     * {@link #BOUND_MAX}.
+     * How long before midnight a leap second is assumed to have begun. A leap second that deletes a second takes effect
+     * one second early, and the clock may be off by {@link #BOUND_MAX}.
      */
     private static final Duration LEAP_MARGIN = Duration.ofSeconds(4);
 
@@ -72,7 +72,7 @@ final class Chrony implements IntervalClock {
      */
     private record Leap(Instant midnight, Duration step) {
 
-        /** A report from the first seconds of a day still refers to the midnight that has just passed. */
+        /** Returns the leap second at the next midnight, or at the previous one if that was only seconds ago. */
         static Leap announcedAt(Instant wall, Duration step) {
             return new Leap(wall.minus(LEAP_MARGIN).truncatedTo(ChronoUnit.DAYS).plus(1, ChronoUnit.DAYS), step);
         }
@@ -81,14 +81,14 @@ final class Chrony implements IntervalClock {
             return !wall.isBefore(midnight.minus(LEAP_MARGIN));
         }
 
-        /** {@return whether a clock that shows this time may be in the repeated second, or before it} */
+        /** {@return whether this time is within the margin before midnight, which includes a repeated second} */
         boolean mayBeInProgress(Instant wall) {
             return mayHaveBegun(wall) && wall.isBefore(midnight);
         }
 
         /**
-         * {@return the error of a clock that has been stepped by the given amount} This leap second may or may not have
-         * caused the step.
+         * {@return the worst-case error of a clock that has been stepped by the given amount} The result covers both
+         * cases: that this leap second caused the step, and that it did not.
          */
         Duration error(Duration stepped) {
             return Collections.max(

@@ -169,10 +169,10 @@ final class SurvivingReplica implements DirectoryVisitor {
     }
 
     /**
-     * {@return whether this member is the better source for recovery} One member is better if its chosen prefix covers
-     * all slots that the other member has seen. If that is true of neither member, the member that voted at the higher
-     * ballot is better. The reason is that the leader of that ballot has re-proposed every value that may have been
-     * chosen earlier. Corruption takes precedence: the member from which more slots can be restored is then better.
+     * {@return whether this member is the better source for recovery} If either member has lost slots to corruption,
+     * the one that can restore more slots is better. Otherwise a member is better if its chosen prefix covers all slots
+     * that the other has seen. If that is true of neither, the member that voted at the higher ballot is better,
+     * because the leader of that ballot has re-proposed every value that may have been chosen earlier.
      */
     boolean isBetterThan(SurvivingReplica other) {
         long restorable = restorableUpTo();

@@ -74,8 +74,9 @@ final class RangeState {
 
     /**
      * Advances the clock to log time. A clock that is already ahead of log time keeps advancing, but 10% slower than
-     * log time. Prepared transactions therefore still expire, and versions still age. The clock advances in steps. A
-     * step is long compared with the millisecond resolution of log time, and short compared with a jump of log time.
+     * log time. Prepared transactions therefore still expire, and versions still age. Such a clock advances in steps. A
+     * minimum step makes the millisecond resolution of log time negligible, and a maximum step keeps the clock from
+     * following a jump of log time.
      */
     void followLog(long logTime) {
         advanceClock(logTime);

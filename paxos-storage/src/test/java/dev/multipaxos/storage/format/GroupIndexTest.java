@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the index that locates the slots of one group. */
 class GroupIndexTest {
 
-    /** A new leader proposes old slots again, so a later block may begin with a lower slot. */
+    /** A new leader proposes old slots again, so a later block (indexed part of the journal) may have lower slots. */
     @Test
     void blocks_that_remain_after_a_trim_keep_their_slot_ranges() {
         GroupIndex index = new GroupIndex();

@@ -224,8 +224,8 @@ final class Candidates<C, R extends @Nullable Object> {
     }
 
     /**
-     * {@return a bit set of the optional operations that are in the order; an operation is omitted if it would now be
-     * too late to add it anyway}
+     * {@return a bit set of the optional operations that are in the order} Operations that could no longer be added are
+     * left out, because it makes no difference to the rest of the search whether they are in the order.
      */
     long[] mayTaken() {
         long[] words = mayTaken.clone();

@@ -73,9 +73,9 @@ final class CycleFinder {
     }
 
     /**
-     * Returns the shortest cycle that is found within the step limit. A cycle is always found within the limit, by the
-     * first search that can follow an edge out of its start node. The exception is a search for a cycle with exactly
-     * one anti-dependency, which may find no cycle.
+     * Searches from one start node after another until the step limit, and returns the shortest cycle found. Normally
+     * the first start node with a usable edge already yields a cycle. The result can be empty only if the cycle must
+     * have exactly one anti-dependency.
      */
     private List<DependencyEdge> shortest() {
         Deque<Integer> starts = new ArrayDeque<>();

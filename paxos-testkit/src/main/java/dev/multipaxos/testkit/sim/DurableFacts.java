@@ -90,9 +90,9 @@ final class DurableFacts {
 
     /**
      * Called before the node records that a snapshot up to this slot is installed. The snapshot must be on disk now, or
-     * must have been on disk when the install was first recorded. The check cannot wait until the install record is
-     * durable, because the snapshot may be corrupted in the meantime. If the power fails while the record's fsync is in
-     * flight, recovery may still find the record.
+     * must have been on disk when the install was first recorded. The check cannot wait for the record's fsync, for two
+     * reasons: the snapshot may be corrupted in the meantime, and the record may survive a power failure even if the
+     * fsync never completes.
      */
     void checkInstalled(long slot) {
         check(

@@ -28,10 +28,9 @@ final class LeaderInvariants {
     }
 
     /**
-     * Checks that while one node holds a lease, no other node leads with a higher ballot. There is one exception: the
-     * other leader may have been elected by an old configuration, provided that the lease holder already knows the new
-     * configuration. Until the new configuration also elects that leader, the leader can only choose values that are
-     * already chosen.
+     * Checks that while one node holds a lease, no other node leads with a higher ballot. The exception is a leader
+     * that was elected by an older configuration than the lease holder knows. Such a leader is harmless: until the new
+     * configuration also elects it, it can only choose values that are already chosen.
      */
     static void mustNotLeadBesides(SimulatedNode node, SimulatedNode holder) {
         check(

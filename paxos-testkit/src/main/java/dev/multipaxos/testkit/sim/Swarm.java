@@ -139,7 +139,7 @@ record Swarm(
             drawn.add(random.nextBoolean() ? Fault.LOSS : WITH_DUELS.get(random.nextInt(WITH_DUELS.size())));
         }
         if (size > VOTERS_SPARE_TWO && random.nextInt(8) == 0 && config.faults().contains(Fault.LATE_VOTER)) {
-            // otherwise this fault would rarely be chosen in a cluster large enough for it to have an effect
+            // Add this fault explicitly. It needs a large cluster, so chance alone would rarely make it effective.
             drawn.add(Fault.LATE_VOTER);
         }
         drawn.addAll(theme.faults(random, config.faults()));

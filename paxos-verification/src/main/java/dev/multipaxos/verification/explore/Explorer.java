@@ -262,8 +262,9 @@ final class Explorer {
     }
 
     /**
-     * Returns whether stepping down must be explored as a separate step. This is necessary if an idle leader may still
-     * have to propose later, after it learns a chosen value or after its sync completes.
+     * Returns whether stepping down must be explored as a separate step. Usually an idle leader is equivalent to one
+     * that has stepped down. That does not hold if the leader may have to propose later, after it learns a chosen value
+     * or after its sync completes.
      */
     private boolean steppingDownMatters() {
         return !bounds.reduced() || bounds.slowDisk() || bounds.alpha() < bounds.slots();

@@ -229,7 +229,7 @@ class BrokenTransportsTest {
                     CountDownLatch end = leaked;
                     while (!super.send(to, head, body)) {
                         if (body.length() < 64 * 1024 || end.getCount() == 0) {
-                            return false; // false is the correct result if the target node is not connected
+                            return false; // only large frames block, and only until the test ends
                         }
                         Thread.onSpinWait();
                     }
