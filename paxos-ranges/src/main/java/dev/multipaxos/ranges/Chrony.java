@@ -40,8 +40,8 @@ final class Chrony implements IntervalClock {
     private static final Duration SECOND = Duration.ofSeconds(1);
 
     /**
-     * How long before midnight a leap second is assumed to have begun. A leap second that deletes a second takes effect
-     * one second early, and the clock may be off by {@link #BOUND_MAX}.
+     * The margin around the midnight of a leap second. A deleted second takes effect one second before midnight, and
+     * the clock may be off by {@link #BOUND_MAX}.
      */
     private static final Duration LEAP_MARGIN = Duration.ofSeconds(4);
 

@@ -62,8 +62,8 @@ public final class Cache {
     }
 
     /**
-     * {@return the result of reading the key} The result reflects every write that was acknowledged earlier than the
-     * maximum age before this call.
+     * {@return the result of reading the key} The result may miss acknowledged writes, but only those that are younger
+     * than the maximum age at the time of this call.
      */
     public CompletableFuture<Page> get(ByteString key) {
         return get(key, client.caller.groups.nanoTime(), client.caller.retryBackoff());

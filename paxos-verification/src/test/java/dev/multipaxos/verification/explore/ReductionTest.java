@@ -53,8 +53,8 @@ class ReductionTest {
     }
 
     /**
-     * {@return the canonical name of a state; two names are built, one with the two proposers swapped and one without
-     * the swap, and the name that sorts first is canonical}
+     * {@return the canonical name of a state} The state is named twice, once with the two proposers swapped, and the
+     * name that sorts first is canonical.
      */
     private static String name(Bounds bounds, List<Local> nodes, int[] campaigned) {
         List<Integer> order =
