@@ -186,9 +186,8 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * Creates a record whose bytes are all 1, so that new records in a reused file overwrite sectors with identical
-     * content. If an earlier fsync of such a sector failed, {@link MemoryDisk} never writes the sector, because its
-     * content has not changed.
+     * Creates a record whose bytes are all 1. In a reused file, such records write the same bytes to a sector again.
+     * {@link MemoryDisk} skips an unchanged sector, so if its earlier fsync failed, its data never reaches the disk.
      */
     private static Stored ones(long slot, int bytes) {
         byte[] body = new byte[bytes];
@@ -217,7 +216,7 @@ class SegmentReuseTest extends SmallSegments {
     }
 
     /**
-     * The records end in the last page of the file, so discarding the data after them does not change the file size.
+     * The records end in the file's last page, so the file keeps its size and cannot reveal the failure.
      */
     @Test
     void a_segment_whose_fsync_failed_in_its_last_page_is_not_reused() throws Exception {
