@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.EncodedService;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.execution.ReplacedJar;
@@ -20,6 +21,7 @@ import dev.multipaxos.wire.client.ReadTerms;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link RequestBudget}
  * until it completes.
  *
- * <p>Owned by the event loop. Like every read, a query runs on the apply thread.
+ * <p>Owned by the event loop. Like every read, a query runs on the apply thread. A {@link
+ * dev.multipaxos.service.RequestService} may respond later, from any thread.
  */
 final class ClientQueries {
 
@@ -52,6 +55,7 @@ final class ClientQueries {
     private final Applier apply;
     private final RequestBudget requestBudget;
     private final RequestBudget watching;
+    private final IntSupplier knownLeader;
 
     ClientQueries(
             NodeSettings<?, ?> settings,
@@ -67,6 +71,7 @@ final class ClientQueries {
         this.reads = parts.reads();
         this.apply = parts.apply();
         this.requestBudget = parts.requestBudget();
+        this.knownLeader = parts.leader();
         this.watching = new RequestBudget(
                 settings.limits().pendingCalls(), settings.limits().pendingBytes() / WATCHING_SHARE);
     }
@@ -98,12 +103,12 @@ final class ClientQueries {
     }
 
     /** Truncates an error text, so that text from the application cannot overflow a frame. */
-    private static Bytes clipped(String text) {
+    static Bytes clipped(String text) {
         return Bytes.utf8(text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX));
     }
 
     /** A pending query. */
-    private final class ClientQuery implements ReadTask, Watches.WatchedQuery {
+    private final class ClientQuery implements ReadTask, Watches.WatchedQuery, EncodedService.Requester {
         private final long connection;
         private final Caller caller;
         private final long id;
@@ -175,12 +180,15 @@ final class ClientQueries {
             }
             Bytes answer;
             try {
-                answer = execution.query(at, asked);
+                answer = known == 0 ? execution.serveOrQuery(at, asked, this) : execution.query(at, asked);
             } catch (Throwable thrown) { // the query failed or is unsupported; report that to the client
                 if (mayAnswer.getAsBoolean()) {
                     end(Status.QUERY_FAILED, clipped(ReplacedJar.reason(thrown)));
                 }
                 return isOver();
+            }
+            if (answer == null) {
+                return true; // the service responds later; until then, the query can expire like any other
             }
             if (!mayAnswer.getAsBoolean()) {
                 return false;
@@ -189,15 +197,41 @@ final class ClientQueries {
                 wait(asked);
                 return true;
             }
-            if (answer.length() > answerBytesMax) {
-                end(
-                        Status.QUERY_FAILED,
-                        clipped("the result of " + answer.length() + " bytes does not fit into a frame of "
-                                + answerBytesMax));
-                return true;
-            }
-            end(Status.OK, answer, at.slot());
+            respond(answer, at.slot());
             return true;
+        }
+
+        @Override
+        public void respond(Bytes response) {
+            // The response may reflect slots that were executed after the query was passed to the service.
+            respond(response, apply.shownUpTo());
+        }
+
+        private void respond(Bytes answer, long slot) {
+            if (answer.length() > answerBytesMax) {
+                reject("the result of " + answer.length() + " bytes does not fit into a frame of " + answerBytesMax);
+            } else {
+                end(Status.OK, answer, slot);
+            }
+        }
+
+        @Override
+        public void redirect() {
+            if (over.compareAndSet(false, true)) {
+                leave();
+                ClientOutcomes.reply(
+                        mailbox, connection, new ClientMessage.NotLeader(id, knownLeader.getAsInt(), members.get()));
+            }
+        }
+
+        @Override
+        public void reject(String why) {
+            end(Status.QUERY_FAILED, clipped(why));
+        }
+
+        @Override
+        public @Nullable String writeRefusal() {
+            return caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, Action.PROPOSE);
         }
 
         /**

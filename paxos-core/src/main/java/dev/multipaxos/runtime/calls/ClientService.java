@@ -72,7 +72,8 @@ public final class ClientService {
             ClientOutcomes outcomes,
             CommandCheck check,
             RequestBudget requestBudget,
-            IntSupplier valueBytesMax) {}
+            IntSupplier valueBytesMax,
+            IntSupplier leader) {}
 
     public ClientService(
             NodeSettings<?, ?> settings,

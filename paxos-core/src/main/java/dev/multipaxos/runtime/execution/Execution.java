@@ -8,6 +8,7 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.service.RequestService;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.FeatureLevels;
@@ -49,6 +50,7 @@ public final class Execution<C, R> implements SlotExecution {
     private final Watches watches = new Watches();
     private final LogEvents events;
     private @Nullable DigestAccumulator digestAccumulator; // null while the journal is replayed
+    private @Nullable EncodedService<C, R> service; // null unless the state machine is attached as a service
     private volatile int sessionCount;
     private volatile long answerBytes;
     private volatile long logTimeMillis;
@@ -109,6 +111,16 @@ public final class Execution<C, R> implements SlotExecution {
         sessions.restore(members.restore(levels.restore(entries)));
         publish();
         return slot;
+    }
+
+    /** Passes requests to a service from now on. Must be called before the node is assembled. */
+    public void enableService(RequestService<C, R> by) {
+        service = new EncodedService<>(by, responseEncoder);
+    }
+
+    /** {@return whether requests are passed to a {@link RequestService}} */
+    public boolean hasService() {
+        return service != null;
     }
 
     /** Enables digests of the state machine's results and state. Must be called before the apply thread starts. */
@@ -433,6 +445,31 @@ public final class Execution<C, R> implements SlotExecution {
     /** Runs a client's query, and propagates exceptions from the state machine or a codec. Apply thread only. */
     public Bytes query(StateMachine.Context at, Bytes query) {
         return responseEncoder.encodeOrThrow(stateMachine.query(at, decode(query)));
+    }
+
+    /**
+     * Offers a client's query to the service, and runs it like {@link #query} if the service does not accept it.
+     *
+     * @return the result; null if the service responds through {@code requester} instead
+     */
+    public @Nullable Bytes serveOrQuery(StateMachine.Context at, Bytes query, EncodedService.Requester requester) {
+        C decoded = decode(query);
+        return service != null && service.serve(decoded, requester)
+                ? null
+                : responseEncoder.encodeOrThrow(stateMachine.query(at, decoded));
+    }
+
+    /** Passes a member's request to the service. Any failure affects only that request. Apply thread only. */
+    public void serve(Bytes request, EncodedService.Requester requester) {
+        try {
+            if (isWitness()) {
+                requester.redirect(); // a witness leads only until it has transferred leadership
+            } else if (service == null || !service.serve(decode(request), requester)) {
+                requester.reject("its state machine does not handle this request");
+            }
+        } catch (Throwable thrown) {
+            requester.reject(ReplacedJar.reason(thrown));
+        }
     }
 
     private void publish() {

@@ -8,6 +8,7 @@ import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.ChangeCall;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.CommandCheck;
+import dev.multipaxos.runtime.calls.LeaderCalls;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.calls.ReadCall;
@@ -114,6 +115,11 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     }
 
     @Override
+    public LeaderCalls leaderCalls() {
+        return parts.leaderCalls();
+    }
+
+    @Override
     public void onChecked(CommandCheck.Checked commands) {
         Leadership.View view = leadership.view();
         commands.deliver(view.role() == Role.LEADER, view.leader());
@@ -210,6 +216,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
                                 new ControlMessage.Addresses(parts.addresses().contacts()));
             }
             admissionControl.disks().connected(peer.node());
+            parts.leaderCalls().onConnected(peer.node());
             parts.listener().peerConnected(peer.node());
         } else {
             parts.addresses().lost(peer.node());

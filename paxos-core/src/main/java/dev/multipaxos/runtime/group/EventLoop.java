@@ -379,6 +379,7 @@ public final class EventLoop implements Job {
 
     private void sweep(long nowNanos) {
         sweepGroup(nowNanos);
+        parts.leaderCalls().retry(nowNanos);
         changes.sweep(nowNanos);
         seedCheck.sweep(replica.register().isMember(self), nowNanos);
         seeds.sweep(members.isMissingSome(), nowNanos);
@@ -409,6 +410,8 @@ public final class EventLoop implements Job {
             parts.batcher().forgetEnded();
         }
         parts.reads().sweep(nowNanos);
+        parts.leaderCalls().sweep(nowNanos);
+        parts.memberRequests().sweep(nowNanos);
         leadership.leadershipTransfers().sweep(nowNanos);
     }
 
@@ -434,6 +437,8 @@ public final class EventLoop implements Job {
     void failAll(StopReason stopReason) {
         parts.proposals().failAll(stopReason);
         parts.reads().failAll(stopReason);
+        parts.leaderCalls().failAll(stopReason);
+        parts.memberRequests().abandonAll();
         leadership.leadershipTransfers().failAll(stopReason);
         parts.snapshots().failAll(stopReason);
         changes.failAll(stopReason.exception(false));

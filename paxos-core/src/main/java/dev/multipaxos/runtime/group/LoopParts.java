@@ -6,6 +6,8 @@ import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.Forwarder;
+import dev.multipaxos.runtime.calls.LeaderCalls;
+import dev.multipaxos.runtime.calls.MemberRequests;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.divergence.DivergenceDetector;
@@ -56,6 +58,8 @@ public record LoopParts(
         Forwarder forwarder,
         PendingProposals proposals,
         PendingReads reads,
+        LeaderCalls leaderCalls,
+        MemberRequests memberRequests,
         ClientService clients,
         Snapshots snapshots,
         TransferJob transfers,
@@ -77,6 +81,7 @@ public record LoopParts(
                 forwarder,
                 proposals,
                 reads,
+                leaderCalls,
                 clients,
                 featureLevelUpgrade,
                 listener,

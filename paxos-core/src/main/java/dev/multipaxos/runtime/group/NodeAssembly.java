@@ -10,6 +10,8 @@ import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.Forwarder;
+import dev.multipaxos.runtime.calls.LeaderCalls;
+import dev.multipaxos.runtime.calls.MemberRequests;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposalOutcomes;
@@ -117,6 +119,8 @@ public final class NodeAssembly {
     private final LogReader reader;
 
     private final PendingReads reads;
+    private final MemberRequests memberRequests;
+    private final LeaderCalls leaderCalls;
     private final Driver driver;
     private final EventLoop loop;
 
@@ -207,6 +211,9 @@ public final class NodeAssembly {
                 transfers);
 
         reads = new PendingReads(outbox, apply, lease, retryNanos(), heartbeatNanos(), identity.firstNumber());
+        ServicePeers peers = new ServicePeers(handshake, outbox);
+        memberRequests = memberRequests(peers);
+        leaderCalls = new LeaderCalls(node, peers, memberRequests, mailbox, time, identity.firstNumber());
         driver = driver(wiring, recoveredState);
         loop = new EventLoop(settings, identity, parts(recoveredState, wiring), time, lease, context);
         awaitLeases(lease.awaited());
@@ -255,6 +262,18 @@ public final class NodeAssembly {
         SplittableRandom random = new SplittableRandom(identity.storageId() ^ identity.bootCount() ^ member);
         return new PendingProposals(
                 session, () -> random.nextLong() | Long.MIN_VALUE, retryNanos(), wiring.sessions(), time.nanoTime());
+    }
+
+    private MemberRequests memberRequests(ServicePeers peers) {
+        return new MemberRequests(
+                new MemberRequests.Parts(
+                        peers,
+                        mailbox,
+                        requestBudget,
+                        apply::run,
+                        execution::serve,
+                        () -> identity.frameBytes(execution.levels().now()) - ProtocolNumbers.FRAME_OVERHEAD_BYTES),
+                settings.timing().callDeadline().toNanos());
     }
 
     private TransferJob transfers(Wiring wiring) {
@@ -309,6 +328,8 @@ public final class NodeAssembly {
                         identity.firstNumber()),
                 proposals,
                 reads,
+                leaderCalls,
+                memberRequests,
                 clients(batcher),
                 snapshots(recoveredState),
                 transfers,
@@ -389,7 +410,8 @@ public final class NodeAssembly {
                         outcomes,
                         check,
                         requestBudget,
-                        this::valueBytesMax));
+                        this::valueBytesMax,
+                        leaderCalls::leader));
     }
 
     private Snapshots snapshots(RecoveredState recoveredState) {
@@ -414,7 +436,7 @@ public final class NodeAssembly {
     }
 
     private FeatureLevelUpgrade featureLevelUpgrade() {
-        return new FeatureLevelUpgrade(
+        FeatureLevelUpgrade upgrade = new FeatureLevelUpgrade(
                 identity,
                 batchBytes,
                 ProtocolNumbers.CHUNK_BYTES + ProtocolNumbers.FRAME_OVERHEAD_BYTES,
@@ -422,6 +444,10 @@ public final class NodeAssembly {
                 execution.usesEvents(),
                 handshake,
                 gate::connected);
+        if (execution.hasService()) {
+            upgrade.wantServices();
+        }
+        return upgrade;
     }
 
     /** Keeps this node out of elections while a lease from a previous run may still be valid. */

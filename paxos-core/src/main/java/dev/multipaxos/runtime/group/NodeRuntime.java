@@ -21,6 +21,7 @@ import dev.multipaxos.core.Voter;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.calls.ChangeCall;
+import dev.multipaxos.runtime.calls.LeaderCall;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.calls.SlotsCall;
@@ -212,6 +213,32 @@ public final class NodeRuntime<C, R> {
         return submit(call);
     }
 
+    /** Implements {@link dev.multipaxos.service.ServiceLink#callLeader}. */
+    public CompletableFuture<R> callLeader(C request, Duration deadline) {
+        if (deadline.isNegative() || deadline.isZero()) {
+            return CompletableFuture.failedFuture(
+                    new PaxosException.Unavailable("the deadline has passed; the request was not sent"));
+        }
+        Bytes payload = settings.commands().encode(request);
+        String problem = assembly.loop().parts().memberRequests().sizeProblem("request", payload);
+        if (problem != null) {
+            return CompletableFuture.failedFuture(new PaxosException.NotExecuted(problem));
+        } else if (!requestBudget.enter(1, payload.length())) {
+            return refused(overloaded());
+        }
+        return enqueue(new LeaderCall<>(requestBudget, payload, settings.answers(), deadline(deadline)));
+    }
+
+    /** Implements {@link dev.multipaxos.service.ServiceLink#isLeader}. */
+    public boolean isLeader() {
+        return assembly.loop().parts().leaderCalls().leader() == settings.node();
+    }
+
+    /** Implements {@link dev.multipaxos.service.ServiceLink#commandBytesMax}. */
+    public int commandBytesMax() {
+        return Math.min(assembly.valueBytesMax(), settings.limits().valueBytes());
+    }
+
     /**
      * Implements {@link dev.multipaxos.StateReader#watch}.
      *
@@ -342,6 +369,10 @@ public final class NodeRuntime<C, R> {
     private <T> CompletableFuture<T> submit(Call<T> call) {
         call.useCallbacks(callbacks);
         call.measureBy(meters);
+        return enqueue(call);
+    }
+
+    private <T> CompletableFuture<T> enqueue(Call<T> call) {
         if (!assembly.mailbox().add(call)) {
             StopReason why = ending.get();
             call.refuse((why == null ? new StopReason(settings.node(), null) : why).exception(false));

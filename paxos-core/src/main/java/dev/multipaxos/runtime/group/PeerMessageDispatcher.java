@@ -216,6 +216,10 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.reads().onReadIndex(from, question);
         } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
             parts.reads().onReply(reply, clock.nowNanos());
+        } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
+            parts.memberRequests().onRequest(from, request, clock.nowNanos());
+        } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
+            parts.leaderCalls().onResponse(from, response);
         } else if (controlMessage instanceof ControlMessage.HandOver wanted) {
             leadership.leadershipTransfers().onHandOver(from, wanted);
         } else if (controlMessage instanceof ControlMessage.HandOverRefused refused) {

@@ -8,6 +8,7 @@ import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.ForwardedProposals;
 import dev.multipaxos.runtime.calls.Forwarder;
+import dev.multipaxos.runtime.calls.LeaderCalls;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposeCall;
@@ -32,6 +33,7 @@ public final class Leadership implements PendingProposals.Target {
             Forwarder forwarder,
             PendingProposals proposals,
             PendingReads reads,
+            LeaderCalls leaderCalls,
             ClientService clients,
             FeatureLevelUpgrade featureLevelUpgrade,
             NodeListener listener,
@@ -99,6 +101,7 @@ public final class Leadership implements PendingProposals.Target {
         leader = known;
         leading = leads;
         ballot = current;
+        parts.leaderCalls().leaderChanged(leader);
         publish();
         parts.batcher().clear();
         forwardedProposals.clear();

@@ -59,10 +59,17 @@ public final class FeatureLevelMonitor {
                 "node {}: every member has {}{}; a downgrade below that is no longer possible",
                 self,
                 now,
-                now.covers(FeatureLevels.EVENTS) ? ", and a library with timers" : "");
+                library(now));
         if (now.version() > before) {
             parts.listener().versionChanged(now.version());
         }
+    }
+
+    private static String library(FeatureLevels levels) {
+        if (levels.covers(FeatureLevels.SERVICES)) {
+            return ", and a library of feature level " + levels.level();
+        }
+        return levels.covers(FeatureLevels.EVENTS) ? ", and a library with timers" : "";
     }
 
     /**

@@ -22,6 +22,7 @@ import dev.multipaxos.runtime.startup.EarlyTransport;
 import dev.multipaxos.runtime.startup.ProtocolNumbers;
 import dev.multipaxos.runtime.startup.RecoveredState;
 import dev.multipaxos.runtime.startup.StorageRecovery;
+import dev.multipaxos.service.RequestService;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
@@ -29,6 +30,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,8 +70,9 @@ public final class NodeStart {
             if (joinConfig != null) {
                 settings = ClusterJoin.complete(settings, joinConfig);
             }
-            NodeRuntime<C, R> node = open(settings, Wiring.DIRECT, executed);
-            run(settings, node, executed);
+            NodeServiceLink<C, R> link = new NodeServiceLink<>(settings.stateMachine());
+            NodeRuntime<C, R> node = open(settings, Wiring.DIRECT, executed, link);
+            run(settings, node, executed, link);
             machine.runs(node);
             runs = true;
             return node;
@@ -136,10 +139,12 @@ public final class NodeStart {
     }
 
     /** Runs an assembled node. Closes the node if it fails to start. */
-    private static void run(NodeSettings<?, ?> settings, NodeRuntime<?, ?> node, AtomicBoolean executed)
+    private static <C, R> void run(
+            NodeSettings<C, R> settings, NodeRuntime<C, R> node, AtomicBoolean executed, NodeServiceLink<C, R> link)
             throws IOException {
         try {
             listen(node);
+            link.connect(node);
             executed.set(true); // the first threads may execute commands even if a later thread fails to start
             node.run(); // the last step, so that an earlier failure leaves only storage and transport to close
         } catch (Throwable failure) {
@@ -165,15 +170,17 @@ public final class NodeStart {
     }
 
     /**
-     * Opens the storage, replays its contents, and assembles a node that is not yet running.
+     * Opens the storage, replays its contents, and assembles a node that is not yet running. The state machine is not
+     * attached as a {@link RequestService}.
      *
      * @throws StorageException if the storage cannot be opened or read
      */
     static <C, R> NodeRuntime<C, R> open(NodeSettings<C, R> settings, Wiring wiring) throws StorageException {
-        return open(settings, wiring, new AtomicBoolean());
+        return open(settings, wiring, new AtomicBoolean(), null);
     }
 
-    private static <C, R> NodeRuntime<C, R> open(NodeSettings<C, R> settings, Wiring wiring, AtomicBoolean executed)
+    private static <C, R> NodeRuntime<C, R> open(
+            NodeSettings<C, R> settings, Wiring wiring, AtomicBoolean executed, @Nullable NodeServiceLink<C, R> link)
             throws StorageException {
         DurableStorage storage = settings.storage();
         BootstrapCheck bootstrapCheck = BootstrapCheck.of(settings);
@@ -186,6 +193,9 @@ public final class NodeStart {
                     new Sessions(wiring.sessions()),
                     new ClusterFeatureLevels(settings.node(), BootstrapCheck.levels(settings, bootstrapCheck.record())),
                     new ChosenMembers(ProtocolNumbers.configuration(bootstrapCheck.record())));
+            if (link != null) {
+                link.attach(execution, bootstrapCheck.record().valueBytesMax());
+            }
             SlotExecution slots = wiring.execution(execution);
             Mailbox<EventDispatcher> mailbox = new Mailbox<>(settings.limits().arrivingBytes());
             storage.watch(new CorruptionReporter(settings.group(), mailbox));

@@ -36,6 +36,7 @@ public final class FeatureLevelUpgrade {
     private boolean due = true; // Whether a check is due.
     private String waitsFor = "";
     private @Nullable ClusterFeatureLevels ofHosts;
+    private boolean servesRequests;
 
     /**
      * Creates an instance.
@@ -82,6 +83,11 @@ public final class FeatureLevelUpgrade {
      */
     public void trust(ClusterFeatureLevels catalog) {
         ofHosts = catalog;
+    }
+
+    /** Declares that the state machine needs {@link FeatureLevels#SERVICES}. */
+    public void wantServices() {
+        servesRequests = true;
     }
 
     private FeatureLevels ofAbsent() {
@@ -160,9 +166,14 @@ public final class FeatureLevelUpgrade {
     /**
      * The library level is raised only when a feature needs it. This node's state machine may use events while other
      * members still run an older state machine that cannot handle them. Events are therefore enabled only after all
-     * members have reached this node's application version.
+     * members have reached this node's application version. The same applies to services, whose level includes events.
      */
     private FeatureLevels wanted(FeatureLevels common) {
+        if (servesRequests
+                && common.covers(FeatureLevels.SERVICES)
+                && identity.levels().version() <= common.version()) {
+            return common.asRaised().raisedTo(FeatureLevels.SERVICES);
+        }
         boolean events = usesEvents
                 && common.covers(FeatureLevels.EVENTS)
                 && common.version() >= identity.levels().version();
@@ -171,6 +182,7 @@ public final class FeatureLevelUpgrade {
 
     private static boolean isNoMore(FeatureLevels levels, FeatureLevels known) {
         return (!levels.covers(FeatureLevels.EVENTS) || known.covers(FeatureLevels.EVENTS))
+                && (!levels.covers(FeatureLevels.SERVICES) || known.covers(FeatureLevels.SERVICES))
                 && levels.version() <= known.version()
                 && levels.valueBytes() <= known.valueBytes()
                 && levels.frameBytes() <= known.frameBytes();
@@ -209,6 +221,9 @@ public final class FeatureLevelUpgrade {
     }
 
     private String named(FeatureLevels levels) {
+        if (servesRequests && !levels.covers(FeatureLevels.SERVICES)) {
+            return levels + ", and a library below feature level " + FeatureLevels.SERVICES.level();
+        }
         return levels + (usesEvents && !levels.covers(FeatureLevels.EVENTS) ? ", and a library without timers" : "");
     }
 

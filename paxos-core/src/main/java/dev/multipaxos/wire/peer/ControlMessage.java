@@ -60,6 +60,34 @@ public sealed interface ControlMessage {
     record ReadIndexReply(long id, boolean ready, long slot, int leader) implements ControlMessage {}
 
     /**
+     * A request for the state machine of the leader, which handles it outside the log.
+     *
+     * @param id the request id, chosen by the sender; a repeated request keeps its id
+     * @param payload the request, encoded like a command
+     */
+    record ServiceRequest(long id, Bytes payload) implements ControlMessage {}
+
+    /**
+     * The response to {@link ServiceRequest}.
+     *
+     * @param id the request id
+     * @param status the outcome, which determines the meaning of the payload
+     */
+    record ServiceResponse(long id, Status status, Bytes payload) implements ControlMessage {
+        /** The outcome of a request. */
+        public enum Status {
+            /** The payload is the response, encoded like a result. */
+            OK,
+            /** The request could not be handled. The payload is the reason, in UTF-8. */
+            FAILED,
+            /** The request must be sent to the leader. */
+            REDIRECTED,
+            /** The request was not accepted, and may be sent again later. */
+            OVERLOADED
+        }
+    }
+
+    /**
      * Identifies a snapshot of the group. Members may serialize the same state differently, so chunks can be combined
      * only if their snapshot ids are equal in all fields.
      *

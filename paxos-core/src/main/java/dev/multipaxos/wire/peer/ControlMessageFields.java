@@ -89,6 +89,10 @@ final class ControlMessageFields {
                             .setTo(refused.to())
                             .setWhy(refused.why())
                             .build());
+        } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
+            return ServiceFields.of(request);
+        } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
+            return ServiceFields.of(response);
         }
         return ofStorages(controlMessage);
     }
@@ -201,6 +205,12 @@ final class ControlMessageFields {
             case PeerHead.PROGRESS_FIELD_NUMBER -> {
                 return new ControlMessage.ChangeProgress(
                         RegisterCodec.progress(HeaderFields.readMessage(in, PROGRESS)));
+            }
+            case PeerHead.SERVICE_REQUEST_FIELD_NUMBER -> {
+                return ServiceFields.readRequest(in, body);
+            }
+            case PeerHead.SERVICE_RESPONSE_FIELD_NUMBER -> {
+                return ServiceFields.readResponse(in, body);
             }
             default -> {
                 return SnapshotFields.read(kind, in, body);

@@ -71,12 +71,16 @@ public final class PeerCodec {
     /**
      * Returns the body of a control message's frame.
      *
-     * @return the commands of a {@link ControlMessage.Forward} or the data of a {@link ControlMessage.SnapshotChunk},
-     *     without copying; otherwise empty
+     * @return the commands of a {@link ControlMessage.Forward}, the data of a {@link ControlMessage.SnapshotChunk}, or
+     *     the payload of a service request or response, without copying; otherwise empty
      */
     public static Bytes body(ControlMessage controlMessage) {
         if (controlMessage instanceof ControlMessage.Forward forward) {
             return forward.commands();
+        } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
+            return request.payload();
+        } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
+            return response.payload();
         }
         return controlMessage instanceof ControlMessage.SnapshotChunk chunk ? chunk.bytes() : Bytes.EMPTY;
     }

@@ -47,6 +47,7 @@ final class LeakCheckExclusions {
             transport.netty.NettyTransport frameBytesMax
             transport.netty.io.WriteQueue lastTurnBytes
             runtime.calls.ClientOutcomes lastSession spares
+            runtime.node.NodeServiceLink initialCommandBytesMax
             storage.journal.Batch chunks
             storage.snapshot.FileSnapshots all
             storage.journal.JournalReader files
@@ -86,6 +87,7 @@ final class LeakCheckExclusions {
             # known peers and the state that they reported
             core.Configuration sets
             runtime.leadership.Leadership leader
+            runtime.calls.LeaderCalls leader
             runtime.group.PeerMessageDispatcher sender
             runtime.group.NodeRuntime port
             runtime.calls.ClientQueries members

@@ -1,0 +1,187 @@
+package dev.multipaxos.runtime.calls;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.execution.EncodedService;
+import dev.multipaxos.runtime.loop.LoopEvent;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.ControlMessage.ServiceRequest;
+import dev.multipaxos.wire.peer.ControlMessage.ServiceResponse;
+import dev.multipaxos.wire.peer.ControlMessage.ServiceResponse.Status;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the requests of members to this node's {@link dev.multipaxos.service.RequestService}, and sends the responses.
+ * Each request counts against the {@link RequestBudget} until its response is sent or its deadline passes. Owned by the
+ * event loop.
+ */
+public final class MemberRequests {
+
+    /** The connections to the other members. */
+    public interface Peers {
+        /** {@return whether a member has announced feature level 8} */
+        boolean supportsRequests(int node);
+
+        /** Sends a message, and returns false if it was dropped immediately. */
+        boolean send(int to, ControlMessage message);
+    }
+
+    /**
+     * The collaborators of this class.
+     *
+     * @param apply runs a task on the apply thread
+     * @param service handles an encoded request on the apply thread, without throwing
+     * @param payloadBytesMax the size of the largest request or response that every member accepts
+     */
+    public record Parts(
+            Peers peers,
+            Mailbox<? extends CallEvents> mailbox,
+            RequestBudget requestBudget,
+            Executor apply,
+            BiConsumer<Bytes, EncodedService.Requester> service,
+            IntSupplier payloadBytesMax) {}
+
+    private final Parts parts;
+    private final long timeoutNanos;
+    private final Set<Request> open = new LinkedHashSet<>();
+
+    /**
+     * Creates an instance without requests.
+     *
+     * @param timeoutNanos how long the service may take to respond before the request is abandoned
+     */
+    public MemberRequests(Parts parts, long timeoutNanos) {
+        this.parts = parts;
+        this.timeoutNanos = timeoutNanos;
+    }
+
+    /** Accepts a member's request, or responds that this node is overloaded. */
+    public void onRequest(int from, ServiceRequest message, long nowNanos) {
+        int bytes = message.payload().length();
+        if (parts.requestBudget().enter(1, bytes)) {
+            Request request = new Request(from, message.id(), bytes, nowNanos + timeoutNanos);
+            open.add(request);
+            serve(message.payload(), request, request.responded::get);
+        } else {
+            send(from, new ServiceResponse(message.id(), Status.OVERLOADED, Bytes.EMPTY));
+        }
+    }
+
+    /** Queues a request for the apply thread, which skips it if it has ended by then. */
+    void serve(Bytes request, EncodedService.Requester requester, BooleanSupplier isOver) {
+        parts.apply().execute(() -> {
+            if (!isOver.getAsBoolean()) {
+                parts.service().accept(request, requester);
+            }
+        });
+    }
+
+    /**
+     * {@return why a request or response cannot be sent to a member; null if it fits into a frame} Any thread may call
+     * this.
+     */
+    public @Nullable String sizeProblem(String what, Bytes payload) {
+        int most = parts.payloadBytesMax().getAsInt();
+        return payload.length() <= most
+                ? null
+                : "the " + what + " of " + payload.length() + " bytes does not fit into a frame of " + most
+                        + " (Limits.frameBytes)";
+    }
+
+    /** {@return the text of a {@link Status#FAILED} response, with the node that sent it} */
+    static String reason(int node, Bytes payload) {
+        return "node " + node + ": " + PeerText.oneLine(payload.toUtf8());
+    }
+
+    private void send(int to, ServiceResponse response) {
+        if (parts.peers().supportsRequests(to)) { // the member may have restarted with an earlier version
+            parts.peers().send(to, response); // if the response is lost, the member repeats its request
+        }
+    }
+
+    private void finish(Request request, ServiceResponse response) {
+        if (open.remove(request)) {
+            parts.requestBudget().leave(1, request.bytes);
+            send(request.from, response);
+        }
+    }
+
+    /** Abandons the requests that the service has not responded to in time. Called every few ticks. */
+    public void sweep(long nowNanos) {
+        open.removeIf(request -> {
+            boolean isOverdue = request.deadlineNanos - nowNanos <= 0;
+            if (isOverdue) {
+                abandon(request);
+            }
+            return isOverdue;
+        });
+    }
+
+    /** Abandons all requests, because the node is stopping. */
+    public void abandonAll() {
+        open.forEach(this::abandon);
+        open.clear();
+    }
+
+    private void abandon(Request request) {
+        request.responded.set(true);
+        parts.requestBudget().leave(1, request.bytes);
+    }
+
+    /** A member's request that waits for its response. */
+    private final class Request implements EncodedService.Requester {
+        private final int from;
+        private final long id;
+        private final int bytes;
+        private final long deadlineNanos;
+        private final AtomicBoolean responded = new AtomicBoolean();
+
+        Request(int from, long id, int bytes, long deadlineNanos) {
+            this.from = from;
+            this.id = id;
+            this.bytes = bytes;
+            this.deadlineNanos = deadlineNanos;
+        }
+
+        @Override
+        public void respond(Bytes response) {
+            String problem = sizeProblem("response", response);
+            if (problem == null) {
+                end(Status.OK, response);
+            } else {
+                reject(problem);
+            }
+        }
+
+        @Override
+        public void redirect() {
+            end(Status.REDIRECTED, Bytes.EMPTY);
+        }
+
+        @Override
+        public void reject(String why) {
+            end(Status.FAILED, ClientQueries.clipped(why));
+        }
+
+        @Override
+        public @Nullable String writeRefusal() {
+            return null;
+        }
+
+        private void end(Status status, Bytes payload) {
+            if (!responded.getAndSet(true)) {
+                LoopEvent<CallEvents> event = loop -> finish(this, new ServiceResponse(id, status, payload));
+                parts.mailbox().add(event);
+            }
+        }
+    }
+}

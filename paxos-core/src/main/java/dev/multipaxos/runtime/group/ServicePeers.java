@@ -1,0 +1,21 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.runtime.calls.MemberRequests;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.ControlMessage;
+
+/** Sends the requests and responses of a {@link dev.multipaxos.service.RequestService} to other members. */
+record ServicePeers(Handshake handshake, Outbox outbox) implements MemberRequests.Peers {
+
+    @Override
+    public boolean supportsRequests(int node) {
+        return handshake.levels(node).covers(FeatureLevels.SERVICES);
+    }
+
+    @Override
+    public boolean send(int to, ControlMessage message) {
+        return outbox.send(to, message);
+    }
+}

@@ -1,0 +1,63 @@
+package dev.multipaxos.wire.peer;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Parser;
+import dev.multipaxos.wire.Body;
+import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.peer.ControlMessage.ServiceRequest;
+import dev.multipaxos.wire.peer.ControlMessage.ServiceResponse;
+import dev.multipaxos.wire.proto.PeerProto;
+import dev.multipaxos.wire.proto.PeerProto.PeerHead;
+import java.io.IOException;
+
+/** Encodes and decodes {@link ServiceRequest} and {@link ServiceResponse} in the heads of peer frames. */
+final class ServiceFields {
+    private static final Parser<PeerProto.ServiceRequest> REQUEST =
+            HeaderFields.parser(PeerProto.ServiceRequest.parser());
+    private static final Parser<PeerProto.ServiceResponse> RESPONSE =
+            HeaderFields.parser(PeerProto.ServiceResponse.parser());
+
+    private ServiceFields() {}
+
+    static DecodedHeader of(ServiceRequest request) {
+        return new DecodedHeader(
+                PeerHead.SERVICE_REQUEST_FIELD_NUMBER,
+                PeerProto.ServiceRequest.newBuilder()
+                        .setId(request.id())
+                        .setBodyBytes(request.payload().length())
+                        .build());
+    }
+
+    static DecodedHeader of(ServiceResponse response) {
+        int status = switch (response.status()) {
+            case OK -> 0;
+            case FAILED -> 1;
+            case REDIRECTED -> 2;
+            case OVERLOADED -> 3;
+        };
+        return new DecodedHeader(
+                PeerHead.SERVICE_RESPONSE_FIELD_NUMBER,
+                PeerProto.ServiceResponse.newBuilder()
+                        .setId(response.id())
+                        .setBodyBytes(response.payload().length())
+                        .setStatus(status)
+                        .build());
+    }
+
+    static ServiceRequest readRequest(CodedInputStream in, Body body) throws IOException {
+        PeerProto.ServiceRequest request = HeaderFields.readMessage(in, REQUEST);
+        return new ServiceRequest(request.getId(), body.take(request.getBodyBytes()));
+    }
+
+    static ServiceResponse readResponse(CodedInputStream in, Body body) throws IOException {
+        PeerProto.ServiceResponse response = HeaderFields.readMessage(in, RESPONSE);
+        ServiceResponse.Status status = switch (response.getStatus()) {
+            case 0 -> ServiceResponse.Status.OK;
+            case 1 -> ServiceResponse.Status.FAILED;
+            case 2 -> ServiceResponse.Status.REDIRECTED;
+            case 3 -> ServiceResponse.Status.OVERLOADED;
+            default -> throw HeaderFields.bad("a service response with the unknown status " + response.getStatus());
+        };
+        return new ServiceResponse(response.getId(), status, body.take(response.getBodyBytes()));
+    }
+}
