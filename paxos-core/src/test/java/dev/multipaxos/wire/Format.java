@@ -104,6 +104,8 @@ public record Format(String name, Function<Samples, Object> sample, Function<Obj
         all.add(peer("SnapshotWanted", Samples::snapshotWanted));
         all.add(peer("DiskFull", Samples::diskFull));
         all.add(peer("CopyDigest", Samples::copyDigest));
+        all.add(peer("ServiceRequest", Samples::serviceRequest));
+        all.add(peer("ServiceResponse", Samples::serviceResponse));
         all.add(peer("PinRequest", Samples::pinRequest));
         all.add(peer("PinReply", Samples::pinReply));
         all.add(peer("Addresses", Samples::addresses));

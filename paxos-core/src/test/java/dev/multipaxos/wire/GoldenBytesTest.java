@@ -198,6 +198,10 @@ class GoldenBytesTest {
                 "CopyDigest",
                 new ControlMessage.CopyDigest(
                         43, 0x1122334455667788L, 5, 0x5566778899aabbccL, Bytes.utf8("markmark"), OptionalLong.of(7)));
+        peer(all, "ServiceRequest", new ControlMessage.ServiceRequest(5, Bytes.utf8("begin")));
+        for (ControlMessage.ServiceResponse.Status status : ControlMessage.ServiceResponse.Status.values()) {
+            peer(all, "ServiceResponse " + status, new ControlMessage.ServiceResponse(5, status, Bytes.utf8("text")));
+        }
         peer(all, "PinRequest", new ControlMessage.PinRequest());
         peer(all, "PinReply", new ControlMessage.PinReply(0x1122334455667788L));
         peer(all, "Addresses", new ControlMessage.Addresses(CONTACTS));

@@ -315,6 +315,15 @@ final class Samples {
                 random.nextBoolean() ? OptionalLong.empty() : OptionalLong.of(anyLong()));
     }
 
+    ControlMessage.ServiceRequest serviceRequest() {
+        return new ControlMessage.ServiceRequest(anyLong(), bytes());
+    }
+
+    ControlMessage.ServiceResponse serviceResponse() {
+        ControlMessage.ServiceResponse.Status[] all = ControlMessage.ServiceResponse.Status.values();
+        return new ControlMessage.ServiceResponse(anyLong(), all[random.nextInt(all.length)], bytes());
+    }
+
     private ControlMessage.SnapshotId snapshotId() {
         return new ControlMessage.SnapshotId(slot(), number(), random.nextInt());
     }

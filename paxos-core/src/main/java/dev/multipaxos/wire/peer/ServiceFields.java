@@ -8,6 +8,7 @@ import dev.multipaxos.wire.peer.ControlMessage.ServiceRequest;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceResponse;
 import dev.multipaxos.wire.proto.PeerProto;
 import dev.multipaxos.wire.proto.PeerProto.PeerHead;
+import dev.multipaxos.wire.proto.PeerProto.ServiceStatus;
 import java.io.IOException;
 
 /** Encodes and decodes {@link ServiceRequest} and {@link ServiceResponse} in the heads of peer frames. */
@@ -29,11 +30,11 @@ final class ServiceFields {
     }
 
     static DecodedHeader of(ServiceResponse response) {
-        int status = switch (response.status()) {
-            case OK -> 0;
-            case FAILED -> 1;
-            case REDIRECTED -> 2;
-            case OVERLOADED -> 3;
+        ServiceStatus status = switch (response.status()) {
+            case OK -> ServiceStatus.SERVICE_STATUS_OK;
+            case FAILED -> ServiceStatus.SERVICE_STATUS_FAILED;
+            case REDIRECTED -> ServiceStatus.SERVICE_STATUS_REDIRECTED;
+            case OVERLOADED -> ServiceStatus.SERVICE_STATUS_OVERLOADED;
         };
         return new DecodedHeader(
                 PeerHead.SERVICE_RESPONSE_FIELD_NUMBER,
@@ -52,11 +53,12 @@ final class ServiceFields {
     static ServiceResponse readResponse(CodedInputStream in, Body body) throws IOException {
         PeerProto.ServiceResponse response = HeaderFields.readMessage(in, RESPONSE);
         ServiceResponse.Status status = switch (response.getStatus()) {
-            case 0 -> ServiceResponse.Status.OK;
-            case 1 -> ServiceResponse.Status.FAILED;
-            case 2 -> ServiceResponse.Status.REDIRECTED;
-            case 3 -> ServiceResponse.Status.OVERLOADED;
-            default -> throw HeaderFields.bad("a service response with the unknown status " + response.getStatus());
+            case SERVICE_STATUS_OK -> ServiceResponse.Status.OK;
+            case SERVICE_STATUS_FAILED -> ServiceResponse.Status.FAILED;
+            case SERVICE_STATUS_REDIRECTED -> ServiceResponse.Status.REDIRECTED;
+            case SERVICE_STATUS_OVERLOADED -> ServiceResponse.Status.OVERLOADED;
+            default ->
+                throw HeaderFields.bad("a service response with the unknown status " + response.getStatusValue());
         };
         return new ServiceResponse(response.getId(), status, body.take(response.getBodyBytes()));
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
@@ -105,6 +106,46 @@ class FeatureLevelUpgradeTest {
         assertThat(next(idle)).as("this leader does not use timers").isEqualTo(new FeatureLevels(1, 2, 0, 0));
         assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(FeatureLevels.EVENTS.level(), 2, 0, 0));
         assertThat(next(featureLevelUpgrade)).as("already proposed").isEqualTo(FeatureLevels.NONE);
+    }
+
+    @Test
+    void services_are_enabled_once_the_leader_has_one_and_all_members_support_them() {
+        ClusterFeatureLevels known = new ClusterFeatureLevels(1, FeatureLevels.SERVICES);
+        known.raise("The test", FeatureLevels.EVENTS);
+        NodeIdentity own = identity(1, 1, FeatureLevels.SERVICES);
+        FeatureLevelUpgrade idle = new FeatureLevelUpgrade(own, 1, 1, known, true, handshake, () -> connected);
+        FeatureLevelUpgrade serving = new FeatureLevelUpgrade(own, 1, 1, known, false, handshake, () -> connected);
+        serving.wantServices();
+        connectPeer(2, 1, FeatureLevels.SERVICES);
+        assertThat(next(serving)).as("node 3 is offline").isEqualTo(FeatureLevels.NONE);
+        connectPeer(3, 1, FeatureLevels.BOUND_STORES);
+        assertThat(next(serving)).as("node 3 supports only level 7").isEqualTo(FeatureLevels.NONE);
+        connectPeer(3, 2, FeatureLevels.SERVICES);
+        assertThat(next(idle)).as("this leader has no service").isEqualTo(FeatureLevels.NONE);
+
+        assertThat(next(serving)).isEqualTo(FeatureLevels.SERVICES);
+
+        assertThat(next(serving)).as("already proposed").isEqualTo(FeatureLevels.NONE);
+        Bytes downgraded =
+                HelloCodec.encode(identity(3, 3, FeatureLevels.BOUND_STORES).hello(1, 0, 0, 0));
+        assertThat(handshake.judge(3, "", downgraded).refusal()).contains("level 7", "level 8");
+        assertThatThrownBy(() -> new ClusterFeatureLevels(3, FeatureLevels.BOUND_STORES)
+                        .check("The data directory", FeatureLevels.SERVICES))
+                .hasMessageContaining("the cluster has moved to level 8");
+    }
+
+    @Test
+    void services_wait_for_the_application_version_of_the_leader_because_their_level_enables_timers() {
+        FeatureLevels own = new FeatureLevels(FeatureLevels.SERVICES.level(), 2, 0, 0);
+        FeatureLevelUpgrade serving = featureLevelUpgrade(own);
+        serving.wantServices();
+        connectPeer(2, 1, own);
+        connectPeer(3, 1, new FeatureLevels(FeatureLevels.SERVICES.level(), 1, 0, 0));
+        assertThat(next(serving)).isEqualTo(new FeatureLevels(1, 1, 0, 0));
+
+        connectPeer(3, 2, own);
+
+        assertThat(next(serving)).isEqualTo(own);
     }
 
     @Test
