@@ -28,4 +28,7 @@ public interface ServiceLink<C, R> {
 
     /** {@return the size of the largest command that the cluster accepts now, in bytes} */
     int commandBytesMax();
+
+    /** {@return the default deadline of this node's calls, {@link dev.multipaxos.Timing#callDeadline}} */
+    Duration callDeadline();
 }

@@ -154,6 +154,7 @@ class RequestServiceTest {
             assertThat(call(id, "permission").join()).isEqualTo("null");
             assertThat(link(id).isLeader()).isEqualTo(id == leader);
             assertThat(link(id).commandBytesMax()).isEqualTo(limits.valueBytes());
+            assertThat(link(id).callDeadline()).isEqualTo(LONG);
         }
         awaitNoPendingCalls();
     }

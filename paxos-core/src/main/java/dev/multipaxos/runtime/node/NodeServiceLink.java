@@ -23,12 +23,14 @@ import org.jspecify.annotations.Nullable;
 final class NodeServiceLink<C, R> implements ServiceLink<C, R> {
 
     private final StateMachine<C, R> machine;
+    private final Duration callDeadline;
     private volatile Supplier<FeatureLevels> levels = () -> FeatureLevels.NONE;
     private volatile int initialCommandBytesMax;
     private volatile @Nullable NodeRuntime<C, R> node; // null until the node runs
 
-    NodeServiceLink(StateMachine<C, R> machine) {
+    NodeServiceLink(StateMachine<C, R> machine, Duration callDeadline) {
         this.machine = machine;
+        this.callDeadline = callDeadline;
     }
 
     /**
@@ -66,6 +68,11 @@ final class NodeServiceLink<C, R> implements ServiceLink<C, R> {
     public boolean isLeader() {
         NodeRuntime<C, R> running = node;
         return running != null && running.isLeader();
+    }
+
+    @Override
+    public Duration callDeadline() {
+        return callDeadline;
     }
 
     @Override

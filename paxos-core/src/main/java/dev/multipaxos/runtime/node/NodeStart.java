@@ -70,7 +70,8 @@ public final class NodeStart {
             if (joinConfig != null) {
                 settings = ClusterJoin.complete(settings, joinConfig);
             }
-            NodeServiceLink<C, R> link = new NodeServiceLink<>(settings.stateMachine());
+            NodeServiceLink<C, R> link = new NodeServiceLink<>(
+                    settings.stateMachine(), settings.timing().callDeadline());
             NodeRuntime<C, R> node = open(settings, Wiring.DIRECT, executed, link);
             run(settings, node, executed, link);
             machine.runs(node);
