@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
+import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
@@ -26,7 +27,10 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.Requirement;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -377,6 +382,57 @@ class RequestServiceTest {
         await(() -> link(1).isEnabled() && link(2).isEnabled());
 
         assertThat(call(1, "leader").join()).isIn("node 1", "node 2");
+    }
+
+    @Test
+    void the_storage_requires_the_level_so_that_an_earlier_version_refuses_to_start() throws IOException {
+        MemoryStorage disk = new MemoryStorage();
+        storages = id -> disk;
+        startAll(1);
+
+        node(1).propose("command").join();
+
+        assertThat(Requirement.decode(disk.required()).levels()).isEqualTo(FeatureLevels.SERVICES);
+    }
+
+    @Test
+    void the_link_is_attached_before_the_store_is_opened() {
+        StoredService machine = new StoredService();
+
+        others.add(PaxosNode.builder(machine, ScriptedService.CODEC, ScriptedService.CODEC)
+                .member(1, membership(1))
+                .storage(new MemoryStorage())
+                .transport(NettyTransport.tcp())
+                .start());
+
+        fails(machine.calledInOpen, PaxosException.Unavailable.class, "the node has not started");
+        assertThat(machine.link().callLeader("leader", LONG).join()).isEqualTo("node 1");
+    }
+
+    /** A service with an empty store, which uses its link while the store is opened. */
+    private static final class StoredService extends ScriptedService implements DurableStateMachine<String, String> {
+        private CompletableFuture<String> calledInOpen = CompletableFuture.completedFuture("never opened");
+
+        StoredService() {
+            super(1);
+        }
+
+        @Override
+        public long open(Consumer<Entry> entries) {
+            calledInOpen = link().callLeader("echo", LONG);
+            return 0;
+        }
+
+        @Override
+        public void executed(long slot, List<Entry> changed) {}
+
+        @Override
+        public long durableSlot() {
+            return 0;
+        }
+
+        @Override
+        public void install(long slot, List<Entry> entries, InputStream in) {}
     }
 
     @Test

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link RequestService} without state. The text of a request determines how the request is handled. */
-final class ScriptedService implements StateMachine<String, String>, RequestService<String, String> {
+class ScriptedService implements StateMachine<String, String>, RequestService<String, String> {
 
     /** Encodes text. It fails to encode "unencodable" and to decode "undecodable". */
     static final Codec<String> CODEC = new Codec<>() {
