@@ -34,9 +34,9 @@ public interface Sql {
     long queryLong(String sql, @Nullable Object... arguments);
 
     /**
-     * Runs a statement that modifies rows.
+     * Runs a statement that modifies rows or the schema.
      *
-     * @param sql one {@code INSERT}, {@code REPLACE}, {@code UPDATE} or {@code DELETE}
+     * @param sql one statement that returns no rows, such as {@code INSERT}, {@code CREATE} or {@code SAVEPOINT}
      * @param arguments the value for each {@code ?}
      * @return the number of changed rows
      * @throws SqlException.Constraint if a constraint is violated; the statement has no effect, and the transaction may
@@ -46,9 +46,9 @@ public interface Sql {
     long update(String sql, @Nullable Object... arguments);
 
     /**
-     * Makes the transaction retry if another transaction changes the table before this one commits. Use it for data
-     * that the transaction only reads, such as a check that another person is on call. Rows that the transaction writes
-     * are checked automatically.
+     * Checks that a table exists. Transactions are serializable, so they need not declare what they read. During a
+     * rolling upgrade from a version with snapshot isolation, this still makes the transaction retry if another one
+     * changes the table before it commits.
      *
      * @param table the table name
      * @throws SqlException.Failed if there is no such table

@@ -10,15 +10,15 @@ import org.jspecify.annotations.Nullable;
  * 100).expectRows(1).update(…)}. Not thread-safe.
  */
 public final class SqlBatch {
-    private final Rehearse.Builder statements = Rehearse.newBuilder();
+    private final List<Statement> statements = new ArrayList<>();
 
     /** Creates an empty batch. */
     public SqlBatch() {}
 
     /**
-     * Adds a statement that modifies rows.
+     * Adds a statement that modifies rows or the schema.
      *
-     * @param sql one {@code INSERT}, {@code REPLACE}, {@code UPDATE} or {@code DELETE}
+     * @param sql as in {@link Sql#update}
      * @param arguments the value for each {@code ?}, as in {@link Sql}
      * @return this
      */
@@ -38,10 +38,7 @@ public final class SqlBatch {
     }
 
     private SqlBatch add(String sql, boolean query, @Nullable Object... arguments) {
-        statements.addStatements(Statement.newBuilder()
-                .setSql(sql)
-                .addAllArguments(Cells.ofArguments(arguments))
-                .setQuery(query));
+        statements.add(Conversions.statement(sql, query, arguments));
         return this;
     }
 
@@ -53,16 +50,16 @@ public final class SqlBatch {
      * @throws IllegalStateException if there is no statement yet
      */
     public SqlBatch expectRows(long rows) {
-        int count = statements.getStatementsCount();
+        int count = statements.size();
         if (count == 0) {
             throw new IllegalStateException(
                     "expectRows applies to the preceding statement: call update or query first");
         }
-        statements.getStatementsBuilder(count - 1).setExpectedRows(rows);
+        statements.set(count - 1, statements.get(count - 1).toBuilder().setExpectedRows(rows).build());
         return this;
     }
 
-    Rehearse encoded(boolean readOnly) {
-        return statements.build().toBuilder().setReadOnly(readOnly).build();
+    List<Statement> statements() {
+        return List.copyOf(statements);
     }
 }

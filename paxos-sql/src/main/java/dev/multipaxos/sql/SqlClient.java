@@ -17,11 +17,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SqlClient implements AutoCloseable {
     private final PaxosClient<Request, Answer> client;
-
-    private final TransactionRetry transactionRetry = new TransactionRetry();
+    private final Sessions sessions;
+    private final CertifiedClient certified;
 
     private SqlClient(PaxosClient<Request, Answer> client) {
         this.client = client;
+        this.sessions = new Sessions(new RemoteEndpoint(client));
+        this.certified = new CertifiedClient(client);
     }
 
     /**
@@ -49,8 +51,8 @@ public final class SqlClient implements AutoCloseable {
     }
 
     /**
-     * Runs statements as one atomic transaction. A member executes them speculatively, and runs them again, up to 50
-     * times, if other transactions have changed the same rows meanwhile.
+     * Runs statements as one atomic transaction. The leader executes them in one round trip, and exactly once even
+     * if it fails meanwhile. The statements may return up to 1 MiB of rows.
      *
      * @param batch the statements
      * @return the result of each statement, once the changes are durable on a majority of members
@@ -59,43 +61,44 @@ public final class SqlClient implements AutoCloseable {
      *     may have taken effect
      */
     public List<SqlResult> execute(SqlBatch batch) {
-        Request request = Request.newBuilder().setRehearse(batch.encoded(false)).build();
-        return transactionRetry.run(
-                () -> ask(Consistency.LINEARIZABLE, request)
-                        .thenApply(rehearsed -> new TransactionRetry.Attempt<>(
-                                Batches.results(rehearsed.getResultsList()),
-                                rehearsed.hasCommit() ? rehearsed.getCommit() : null)),
-                client::propose);
+        List<Statement> statements = batch.statements();
+        try (Session session = sessions.open()) {
+            List<Result> results = certified.execute(statements);
+            return Conversions.results(results != null ? results : session.executeAtomically(statements, null));
+        } catch (SqlFailure e) {
+            throw Conversions.exception(e.failure());
+        }
     }
 
     /**
-     * Runs a query that returns up to 1 MiB of rows.
+     * Runs a query and returns its rows.
      *
      * @param consistency the required read consistency
      * @param sql one query
      * @param arguments the value for each {@code ?}, as in {@link Sql}
-     * @return all rows
+     * @return all rows, which must fit into a quarter of the heap
      * @throws SqlException if the query fails
      */
     public List<SqlRow> query(Consistency consistency, String sql, @Nullable Object... arguments) {
-        Rehearse batch = new SqlBatch().query(sql, arguments).encoded(true);
-        Rehearsed found = TransactionRetry.await(
-                ask(consistency, Request.newBuilder().setRehearse(batch).build()));
-        return Batches.results(found.getResultsList()).get(0).rows();
+        Statement query = Conversions.statement(sql, true, arguments);
+        try {
+            Result result = certified.query(consistency, query);
+            return result != null ? Conversions.rows(result) : Conversions.query(sessions, consistency, query);
+        } catch (SqlFailure e) {
+            throw Conversions.exception(e.failure());
+        }
     }
 
-    private CompletableFuture<Rehearsed> ask(Consistency consistency, Request request) {
-        return client.read(consistency, request).thenApply(answer -> {
-            if (answer.hasFailure()) {
-                throw Batches.exception(answer.getFailure());
-            }
-            return answer.getRehearsed();
-        });
+    Sessions sessions() {
+        return sessions;
     }
 
-    /** {@return the number of times that this client has retried a transaction because of a conflict} */
+    /**
+     * {@return the number of times that this client has retried a transaction because of a conflict} Batches conflict
+     * only during a rolling upgrade from a version that certified them.
+     */
     public long conflicts() {
-        return transactionRetry.conflicts();
+        return certified.conflicts();
     }
 
     /** Closes the client. Pending calls fail. */

@@ -5,7 +5,6 @@ import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.StateReader;
-import dev.multipaxos.sql.SqlStateMachine.Rehearsed;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Migrate;
 import dev.multipaxos.sql.proto.SqlProto.Request;
@@ -21,28 +20,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An embedded SQL database that is replicated to every member of a cluster. Transactions are atomic, read a consistent
- * snapshot, and survive the loss of any minority of members. {@code docs/guide/sql.md} describes the supported features
- * and the possible anomalies.
+ * An embedded SQLite database that is replicated to every member of a cluster. Transactions are strictly serializable,
+ * and survive the loss of any minority of members. As in SQLite, one transaction writes at a time. See {@code
+ * docs/guide/sql.md}.
  *
- * All methods may be called from any thread, and block until they have a result. In a callback of the node, where
+ * <p>All methods may be called from any thread, and block until they have a result. In a callback of the node, where
  * blocking would stall the node, they throw {@link IllegalStateException}. Cluster failures are reported as a {@link
  * dev.multipaxos.PaxosException}, which indicates whether the transaction may have taken effect.
  */
 public final class SqlDatabase implements AutoCloseable {
-    private static final Duration TRIAL_DEADLINE = Duration.ofDays(1);
-    private static final Duration SLOW_TRIAL = Duration.ofMillis(500);
-
     private final PaxosNode<Request, Answer> node;
     private final SqlStateMachine machine;
-    private final StateReader<SqlStateMachine> reader;
-
-    private final TransactionRetry transactionRetry = new TransactionRetry();
+    private final Sessions sessions;
+    private final Transactions transactions;
 
     private SqlDatabase(PaxosNode<Request, Answer> node, SqlStateMachine machine) {
         this.node = node;
         this.machine = machine;
-        this.reader = node.reader(SqlStateMachine.class);
+        this.sessions = new Sessions(machine.start(new NodeCluster(node, machine.link())));
+        this.transactions = new Transactions(node, machine, sessions);
     }
 
     /**
@@ -56,39 +52,20 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Runs an atomic transaction. The function runs on this member, and the rows that it writes are replicated to all
-     * members. If another transaction changes one of these rows before the commit, the function runs again, up to 50
-     * times.
+     * Runs an atomic transaction. The function runs on the calling thread, and its statements run on the leader. From its
+     * first statement until it returns, the transaction holds the database's only write lock. If the leader changes
+     * meanwhile and the results that the function has seen are no longer valid, the function runs again.
+     *
      * @param transaction reads and writes the database; it may run several times
      * @param <T> the result type
      * @param <E> the checked exception that the function may throw
-     * @return the function's result, once its changes are durable on a majority of members, or immediately if it made
-     *     no changes
+     * @return the function's result, once its changes are durable on a majority of members
      * @throws E if the function throws it; the transaction has no effect
-     * @throws SqlException if a statement fails, or every attempt conflicts; the transaction has no effect
+     * @throws SqlException if a statement or the commit fails; the transaction has no effect
+     * @throws IllegalStateException if it is called inside the function of another transaction
      */
     public <T extends @Nullable Object, E extends Exception> T transact(SqlTransaction<T, E> transaction) throws E {
-        Objects.requireNonNull(transaction, "transaction");
-        Rehearsed<T> ended = transactionRetry.run(
-                () -> reader.read(Consistency.LINEARIZABLE, machine -> machine.rehearse(false, transaction))
-                        .thenApply(rehearsed -> new TransactionRetry.Attempt<>(rehearsed, rehearsed.commit())),
-                node::propose);
-        Throwable thrown = ended.thrown();
-        if (thrown != null) {
-            throw unchecked(thrown);
-        }
-        return result(ended);
-    }
-
-    @SuppressWarnings("NullAway") // A non-nullable result is null only if the transaction threw.
-    private static <T extends @Nullable Object> T result(Rehearsed<T> ended) {
-        return ended.result();
-    }
-
-    /** Rethrows the transaction's exception unchecked. This is safe because {@link #transact} declares it. */
-    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
-    private static <X extends Throwable> RuntimeException unchecked(Throwable thrown) throws X {
-        throw (X) thrown;
+        return transactions.run(Objects.requireNonNull(transaction, "transaction"));
     }
 
     /**
@@ -103,13 +80,15 @@ public final class SqlDatabase implements AutoCloseable {
     public <T extends @Nullable Object> T read(Consistency consistency, SqlQuery<T> query) {
         Objects.requireNonNull(query, "query");
         try (Readers.Opening opening = new Readers.Opening()) {
-            Connection connection = TransactionRetry.await(reader.read(consistency, opening::by))
+            Connection connection = Futures.await(node.read(consistency, () -> opening.by(machine.readers())))
                     .connection();
             try {
                 return query.run(connection);
             } catch (SQLException e) {
                 throw new SqlException.Failed(opening.says(e), e);
             }
+        } catch (SqlFailure e) {
+            throw Conversions.exception(e.failure());
         }
     }
 
@@ -122,80 +101,41 @@ public final class SqlDatabase implements AutoCloseable {
      * @throws SqlException if the query fails
      */
     public List<SqlRow> query(Consistency consistency, String sql, @Nullable Object... arguments) {
-        return read(consistency, connection -> Connections.query(connection, sql, Cells.ofArguments(arguments)));
+        return Conversions.query(sessions, consistency, Conversions.statement(sql, true, arguments));
     }
 
     /**
-     * Applies a schema migration, unless a migration with this id was already applied. Call this method at every start,
-     * on every member, for all migrations in their original order. The allowed statements are {@code CREATE}, {@code
-     * ALTER} and {@code DROP} of tables, indexes and views. They run on every member, which executes no other commands
-     * until they finish.
+     * Applies a migration, unless a migration with this id was already applied. Call this method at every start, on every
+     * member, for all migrations in their original order. A migration is one transaction, and may change both the schema
+     * and rows. Scripts may contain comments, pragmas, and their own {@code BEGIN} and {@code COMMIT}.
+     *
+     * <p>This method waits for the cluster without a time limit, so members can start in any order. An interrupt or
+     * {@link #close} ends the wait with a {@link dev.multipaxos.PaxosException}.
+     *
      * @param id the permanent name of the migration, such as {@code "001-accounts"}
-     * @param statements one or more statements, in one string or several
+     * @param statements the statements, in one string or several
      * @return true if this call applied the migration; false if it was already applied
-     * @throws SqlException if the migration fails, or was already applied with different statements; the schema is
+     * @throws SqlException if the migration fails, or was already applied with different statements; the database is
      *     unchanged
      */
     public boolean migrate(String id, String... statements) {
         String name = id.strip();
         if (name.isEmpty()) {
             throw new SqlException.Refused("a migration needs an id that is not blank, such as \"001-accounts\"");
+        } else if (statements.length == 0) {
+            throw new SqlException.Refused("a migration needs at least one statement, such as CREATE TABLE");
         }
-        List<SqlText> wanted = StatementPolicy.inMigration(statements);
-        List<String> texts = wanted.stream().map(SqlText::text).toList();
-        for (int attempt = 1; ; attempt++) {
-            // Only the wait for the cluster has the usual deadline. The trial run takes as long as its indexes need.
-            TransactionRetry.await(reader.read(Consistency.LINEARIZABLE, machine -> true));
-            long startNanos = System.nanoTime();
-            Migrate migration = TransactionRetry.await(
-                    reader.read(Consistency.LOCAL, machine -> machine.rehearse(name, texts), TRIAL_DEADLINE));
-            if (migration.getDigest().isEmpty()) {
-                checkSame(name, wanted, migration);
-                return false;
-            }
-            Answer answer = propose(migration, Duration.ofNanos(System.nanoTime() - startNanos));
-            switch (answer.getKindCase()) {
-                case COMMITTED -> {
-                    return true;
-                }
-                case REFUSED -> throw new SqlException.Constraint(answer.getRefused(), null);
-                default -> {
-                    if (attempt == TransactionRetry.MAX) {
-                        throw new SqlException.Conflict("concurrent migrations changed the schema "
-                                + TransactionRetry.MAX + " times. This migration was not applied; try again");
-                    }
-                }
-            }
-        }
+        transactions.checkNotNested();
+        return new Migrator(this, machine).migrate(name, List.of(statements));
     }
 
-    /** Applying a migration takes about as long as its trial run, and a slow one gets a deadline to match. */
-    private Answer propose(Migrate migration, Duration trial) {
-        Request request = Request.newBuilder().setMigrate(migration).build();
-        return TransactionRetry.await(
-                trial.compareTo(SLOW_TRIAL) < 0
-                        ? node.propose(request)
-                        : node.propose(request, trial.multipliedBy(4).plusMinutes(1)));
-    }
-
-    private static void checkSame(String id, List<SqlText> wanted, Migrate done) {
-        List<SqlText> before = done.getStatementsList().stream()
-                .flatMap(text -> SqlText.statements(text).stream())
-                .toList();
-        if (!normal(wanted).equals(normal(before))) {
-            throw new SqlException.Refused("the migration '" + id + "' was already applied with different statements: "
-                    + SqlText.shown(String.join("; ", done.getStatementsList()))
-                    + ". Restore its original statements, and put the changes into a migration with a new id");
-        }
-    }
-
-    private static List<String> normal(List<SqlText> statements) {
-        return statements.stream().map(SqlText::normal).toList();
-    }
-
-    /** {@return the number of times that this member has retried a transaction because of a conflict} */
+    /** {@return the number of times that this member has run the function of a transaction again} */
     public long conflicts() {
-        return transactionRetry.conflicts();
+        return transactions.conflicts();
+    }
+
+    Sessions sessions() {
+        return sessions;
     }
 
     /** {@return the underlying node, which provides the status, the membership and the leader} */
@@ -214,6 +154,7 @@ public final class SqlDatabase implements AutoCloseable {
     public static final class Builder {
         private final SqlStateMachine machine;
         private final PaxosNode.Builder<Request, Answer> node;
+        private Timeouts timeouts = Timeouts.DEFAULTS;
         private boolean started;
 
         private Builder(Path directory) {
@@ -246,6 +187,50 @@ public final class SqlDatabase implements AutoCloseable {
         }
 
         /**
+         * Sets how long a transaction waits for the write lock while this member leads, unless its connection sets
+         * another timeout. The default is 30 s.
+         *
+         * @param timeout from 1 ms to 1 day
+         * @return this
+         */
+        public Builder lockTimeout(Duration timeout) {
+            timeouts = new Timeouts(checked("lockTimeout", timeout), timeouts.idle(), timeouts.statement());
+            return this;
+        }
+
+        /**
+         * Sets how long a transaction may hold the write lock without running a statement, while this member leads. The
+         * transaction is then rolled back. All other writers wait this long if a client disappears in the middle of a
+         * transaction. The default is 10 s.
+         *
+         * @param timeout from 1 ms to 1 day
+         * @return this
+         */
+        public Builder idleLockTimeout(Duration timeout) {
+            timeouts = new Timeouts(timeouts.lock(), checked("idleLockTimeout", timeout), timeouts.statement());
+            return this;
+        }
+
+        /**
+         * Sets how long this member runs a statement of a read-write transaction, or a query of a remote client, unless
+         * the statement has a query timeout. Schema changes and migrations have no limit. The default is 60 s.
+         *
+         * @param timeout from 1 ms to 1 day
+         * @return this
+         */
+        public Builder statementTimeout(Duration timeout) {
+            timeouts = new Timeouts(timeouts.lock(), timeouts.idle(), checked("statementTimeout", timeout));
+            return this;
+        }
+
+        private static Duration checked(String name, Duration timeout) {
+            if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
+                throw new PaxosException.InvalidConfiguration(List.of(name + " " + timeout + " must be between 1 ms and 1 day"));
+            }
+            return timeout;
+        }
+
+        /**
          * Changes other settings of the node, such as the transport (for TLS), storage, timing, limits or listener.
          * @param settings configures the node's builder
          * @return this
@@ -267,6 +252,7 @@ public final class SqlDatabase implements AutoCloseable {
                         "start() was already called on this builder: create a new builder for each attempt");
             }
             started = true;
+            machine.setTimeouts(timeouts);
             try {
                 return new SqlDatabase(node.start(), machine);
             } catch (RuntimeException | Error e) {

@@ -77,8 +77,8 @@ public abstract sealed class SqlException extends RuntimeException {
     }
 
     /**
-     * On every attempt, other transactions changed data that this transaction depended on. Retry later, or access fewer
-     * contended rows.
+     * Other transactions held the write lock for too long, or the transaction's reads became invalid in leader changes.
+     * A later retry may succeed.
      */
     public static final class Conflict extends SqlException {
         private static final long serialVersionUID = 1L;
@@ -86,7 +86,7 @@ public abstract sealed class SqlException extends RuntimeException {
         /**
          * Creates the exception.
          *
-         * @param message gives the number of attempts and the last conflict
+         * @param message describes the conflict
          */
         public Conflict(String message) {
             super(message, null);

@@ -3,9 +3,8 @@ package dev.multipaxos.sql;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A function that {@link SqlDatabase#transact} runs. It may be retried if other transactions change the same rows, so
- * it must have no side effects outside the database. It must not block, because this member executes no commands while
- * it runs.
+ * A function that {@link SqlDatabase#transact} runs. It may be run again after a leader change, so it must have no side
+ * effects outside the database. It should be short, because other writers wait while it runs.
  *
  * @param <T> the result type
  * @param <E> the checked exception that it may throw

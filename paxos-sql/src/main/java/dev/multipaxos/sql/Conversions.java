@@ -1,0 +1,42 @@
+package dev.multipaxos.sql;
+
+/** Converts internal results and failures to the types of the public API. */
+final class Conversions {
+    private Conversions() {}
+
+    static Statement statement(String sql, boolean query, @Nullable Object @Nullable [] arguments) {
+        return Statement.newBuilder().setSql(sql).addAllArguments(Cells.ofArguments(arguments)).setQuery(query).build();
+    }
+
+    static List<SqlRow> rows(Result result) {
+        List<String> columns = List.copyOf(result.getColumnsList());
+        return result.getRowsList().stream().map(row -> new SqlRow(columns, Cells.values(row.getCellsList()))).toList();
+    }
+
+    static List<SqlResult> results(List<Result> results) {
+        return results.stream().map(result -> new SqlResult(result.getChanged(), rows(result))).toList();
+    }
+
+    /** Runs a query on a snapshot. */
+    static List<SqlRow> query(Sessions sessions, Consistency consistency, Statement query) {
+        try (Session session = sessions.open()) {
+            session.setConsistency(consistency);
+            return rows(session.read(query).toResult());
+        } catch (SqlFailure e) {
+            throw exception(e.failure());
+        }
+    }
+
+    static SqlException exception(Failure failure) {
+        String message = failure.getMessage();
+        SQLException cause =
+                failure.getCode() == 0 ? null : new SQLiteException(message, SQLiteErrorCode.getErrorCode(failure.getCode()));
+        return switch (failure.getKind()) {
+            case CONSTRAINT -> new SqlException.Constraint(message, cause);
+            case REFUSED, READ_ONLY, DENIED, MIGRATED -> new SqlException.Refused(message);
+            case UNEXPECTED_ROWS -> new SqlException.UnexpectedRows(message);
+            case CONFLICT, LOCK_TIMEOUT -> new SqlException.Conflict(message);
+            case FAILED, TIMEOUT, CANCELLED, IDLE, TOO_LARGE, DISK_FULL, UNRECOGNIZED -> new SqlException.Failed(message, cause);
+        };
+    }
+}

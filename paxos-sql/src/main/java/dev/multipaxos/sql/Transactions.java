@@ -1,0 +1,116 @@
+package dev.multipaxos.sql;
+
+import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
+
+/** Implements {@link SqlDatabase#transact}. Thread-safe. */
+final class Transactions {
+    private static final int ATTEMPTS_MAX = 50;
+
+    private final PaxosNode<Request, Answer> node;
+    private final SqlStateMachine machine;
+    private final Sessions sessions;
+    private final TransactionRetry certification = new TransactionRetry();
+    private final LongAdder conflicts = new LongAdder();
+    private final Set<Thread> running = ConcurrentHashMap.newKeySet();
+
+    Transactions(PaxosNode<Request, Answer> node, SqlStateMachine machine, Sessions sessions) {
+        this.node = node;
+        this.machine = machine;
+        this.sessions = sessions;
+    }
+
+    long conflicts() {
+        return conflicts.sum() + certification.conflicts();
+    }
+
+    /** Refuses a call that would wait for the write lock that its own thread holds. */
+    void checkNotNested() {
+        if (running.contains(Thread.currentThread())) {
+            throw new IllegalStateException("a transaction's function must not start another transaction, which would wait"
+                    + " for the first one: use the Sql that the function was given");
+        }
+    }
+
+    <T extends @Nullable Object, E extends Exception> T run(SqlTransaction<T, E> transaction) throws E {
+        checkNotNested();
+        machine.checkMayBlock();
+        Rehearsed<T> certified = machine.isUpgraded() ? null : runCertified(transaction);
+        if (certified != null) {
+            return Transactions.<T, E>outcome(certified);
+        }
+        running.add(Thread.currentThread());
+        try (Session session = sessions.open()) {
+            session.setAutoCommit(false);
+            return runOnLeader(session, transaction);
+        } catch (SqlFailure e) {
+            throw Conversions.exception(e.failure());
+        } finally {
+            running.remove(Thread.currentThread());
+        }
+    }
+
+    private <T extends @Nullable Object, E extends Exception> T runOnLeader(Session session, SqlTransaction<T, E> transaction)
+            throws E {
+        for (int attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+            TransactionSql sql = new TransactionSql(session::executeInTransaction, table -> checkExists(session, table));
+            T result;
+            try {
+                result = sql.run(transaction);
+            } catch (Exception e) {
+                // The exception may stem from what the function has read, so it counts only if that was committed.
+                if (ends(session::rollbackAndConfirmReads) && !sql.hasConflict()) {
+                    throw e;
+                }
+                conflicts.increment();
+                continue;
+            }
+            if (ends(session::commit)) {
+                return result;
+            }
+            conflicts.increment();
+        }
+        throw new SqlException.Conflict("the transaction lost the leader " + ATTEMPTS_MAX
+                + " times. Nothing has taken effect. Try again when the leadership is stable");
+    }
+
+    /** {@return false if the transaction must run again} */
+    private static boolean ends(Runnable end) {
+        try {
+            end.run();
+            return true;
+        } catch (SqlFailure e) {
+            if (e.kind() != Failure.Kind.CONFLICT) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private static void checkExists(Session session, String table) {
+        String sql = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE";
+        if (session.executeInTransaction(Conversions.statement(sql, true, new Object[] {table.strip()})).getRowsCount() == 0) {
+            throw new SqlException.Failed("relyOn: no such table: " + table, null);
+        }
+    }
+
+    /** {@return the outcome in command format 1, during a rolling upgrade; null if that format is not in use} */
+    private <T extends @Nullable Object> @Nullable Rehearsed<T> runCertified(SqlTransaction<T, ?> transaction) {
+        CertifiedDatabase.Work<T> work = trial -> new TransactionSql(trial::execute, trial::relyOn).run(transaction);
+        return certification.<@Nullable Rehearsed<T>>run(
+                () -> node.read(Consistency.LINEARIZABLE, () -> {
+                    Rehearsed<T> rehearsed = machine.rehearse(work);
+                    return new TransactionRetry.Attempt<@Nullable Rehearsed<T>>(
+                            rehearsed, rehearsed == null ? null : rehearsed.commit());
+                }),
+                node::propose);
+    }
+
+    /** The cast is unchecked, but the exception is one that the transaction's function has thrown. */
+    @SuppressWarnings({"unchecked", "NullAway"}) // A non-nullable result is null only if the transaction threw.
+    private static <T extends @Nullable Object, X extends Throwable> T outcome(Rehearsed<T> ended) throws X {
+        if (ended.thrown() != null) {
+            throw (X) ended.thrown();
+        }
+        return ended.result();
+    }
+}

@@ -1,0 +1,90 @@
+package dev.multipaxos.sql.certified;
+
+import dev.multipaxos.sql.SqlText.Token;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies an {@code ALTER TABLE … ADD CHECK} whose outcome could differ between members. SQLite tests the existing rows
+ * with the real clock and time zone here, although it forbids both when a row is written. A trial run refuses such a
+ * statement if its text shows the problem, but logs of earlier versions contain them.
+ *
+ * <p>The rows are tested at the time of the log, which is the result that members got when they applied the command
+ * without delay. If the log cannot reproduce the expression, the result of the successful trial run stands.
+ */
+final class AddedCheck {
+    private final SqlText statement;
+    private final String table;
+    private final CheckExpression check;
+
+    private AddedCheck(SqlText statement, String table, CheckExpression check) {
+        this.statement = statement;
+        this.table = table;
+        this.check = check;
+    }
+
+    /** {@return the added check, or null for a statement that SQLite executes identically on all members} */
+    static @Nullable AddedCheck of(SqlText statement) {
+        if (!statement.verb().equals("ALTER")) {
+            return null;
+        }
+        List<Token> tokens = statement.tokens();
+        for (int add = 3; add + 3 < tokens.size(); add++) {
+            int keyword = tokens.get(add + 1).is("CONSTRAINT") ? add + 3 : add + 1;
+            if (tokens.get(add).is("ADD") && tokens.get(keyword).is("CHECK")) {
+                CheckExpression check = new CheckExpression(statement, keyword);
+                return check.callsDateFunction() || check.irreproduciblePart() != null
+                        ? new AddedCheck(statement, tokens.get(add - 1).text(), check)
+                        : null;
+            }
+        }
+        return null;
+    }
+
+    /** {@return whether a row violates the constraint at the time of the log} */
+    boolean isViolated(Connection connection, Instant logTime) throws SQLException {
+        if (check.irreproduciblePart() != null) {
+            return false;
+        }
+        try (PreparedStatement select = connection.prepareStatement(
+                "SELECT 1 FROM main." + SqlText.quoted(table) + " WHERE NOT " + check.at(logTime) + " LIMIT 1")) {
+            return Connections.number(select) == 1;
+        }
+    }
+
+    /**
+     * Adds the constraint without testing the rows. SQLite alters an empty copy of the table, and the resulting
+     * definition replaces the stored one. The caller compares the schema's digest afterwards.
+     */
+    void addUnchecked(Connection connection) throws SQLException {
+        String altered;
+        try (Connection copy = Connections.inMemory()) {
+            SqlFunctions.addNewId(copy);
+            Connections.run(copy, Schema.definition(connection, table));
+            Connections.run(copy, statement.text());
+            altered = Schema.definition(copy, table);
+        }
+        long version;
+        try (PreparedStatement select = connection.prepareStatement("PRAGMA main.schema_version");
+                ResultSet rows = select.executeQuery()) {
+            rows.next();
+            version = rows.getLong(1);
+        }
+        Connections.run(connection, "PRAGMA writable_schema=ON");
+        try (PreparedStatement update = connection.prepareStatement(
+                "UPDATE main.sqlite_schema SET sql=? WHERE type='table' AND name=? COLLATE NOCASE")) {
+            update.setString(1, altered);
+            update.setString(2, table);
+            update.executeUpdate();
+            // makes all connections reload the schema
+            Connections.run(connection, "PRAGMA main.schema_version=" + (version + 1));
+        } finally {
+            Connections.run(connection, "PRAGMA writable_schema=OFF");
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package dev.multipaxos.sql.certified;
+
+import dev.multipaxos.transport.netty.PaxosClient;
+
+/**
+ * Lets a client work with a cluster that still uses command format 1. The client switches to format 2 when a member
+ * reports the upgrade, and never switches back, so no transaction is submitted in both formats. Thread-safe.
+ */
+public final class CertifiedClient {
+    private static final long UPGRADE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final PaxosClient<Request, Answer> client;
+    private final TransactionRetry retry = new TransactionRetry();
+    private volatile boolean upgraded;
+
+    public CertifiedClient(PaxosClient<Request, Answer> client) {
+        this.client = client;
+    }
+
+    public long conflicts() {
+        return retry.conflicts();
+    }
+
+    /** {@return the results of a batch; null if it was not executed, because the cluster uses format 2} */
+    public @Nullable List<Result> execute(List<Statement> statements) {
+        if (upgraded || isUpgraded(Consistency.LINEARIZABLE)) {
+            return null;
+        }
+        long startNanos = System.nanoTime();
+        while (!upgraded) {
+            Answer answer = retry.run(
+                    () -> ask(Consistency.LINEARIZABLE, statements, false)
+                            .thenApply(found -> new TransactionRetry.Attempt<>(
+                                    found, found.getRehearsed().hasCommit() ? found.getRehearsed().getCommit() : null)),
+                    client::propose);
+            if (answer.hasRehearsed()) {
+                return answer.getRehearsed().getResultsList();
+            } else if (!upgraded && System.nanoTime() - startNanos > UPGRADE_WAIT_NANOS) {
+                throw SqlFailure.notUpgraded();
+            }
+            LockSupport.parkNanos(POLL_NANOS); // A new cluster is upgraded right after its bootstrap.
+        }
+        return null;
+    }
+
+    /** {@return the result of a query; null if it was not executed, because the cluster uses format 2} */
+    public @Nullable Result query(Consistency consistency, Statement query) {
+        if (upgraded || isUpgraded(consistency)) {
+            return null;
+        }
+        Answer answer = Futures.await(ask(consistency, List.of(query), true));
+        return answer.hasRehearsed() ? answer.getRehearsed().getResults(0) : null;
+    }
+
+    /** Asks without statements, because they may exceed the size that format 1 allows. */
+    private boolean isUpgraded(Consistency consistency) {
+        return Futures.await(ask(consistency, List.of(), true)).getUpgraded();
+    }
+
+    private CompletableFuture<Answer> ask(Consistency consistency, List<Statement> statements, boolean readOnly) {
+        Rehearse.Builder batch = Rehearse.newBuilder().addAllStatements(statements).setReadOnly(readOnly).setKnowsFormat2(true);
+        return client.read(consistency, Request.newBuilder().setRehearse(batch).build()).thenApply(answer -> {
+            if (answer.hasFailure()) {
+                throw new SqlFailure(answer.getFailure(), List.of());
+            } else if (answer.getUpgraded()) {
+                upgraded = true;
+            }
+            return answer;
+        });
+    }
+}

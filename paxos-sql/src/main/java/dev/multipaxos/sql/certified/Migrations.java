@@ -1,0 +1,195 @@
+package dev.multipaxos.sql.certified;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteConnection;
+
+/** Applies the schema migrations of command format 1, whose SQL text runs on every member. */
+final class Migrations {
+    private final Statements statements;
+    private final String engine; // the version of SQLite
+
+    Migrations(Statements statements) throws SQLException {
+        this.statements = statements;
+        this.engine = ((SQLiteConnection) statements.connection()).libversion();
+    }
+
+    /** {@return the applied migration with this id; null if there is none} */
+    @Nullable
+    Migrate done(String id) throws SQLException {
+        PreparedStatement select = statements.get("SELECT number, statements FROM paxos_migration WHERE id=?");
+        select.setString(1, id);
+        try (ResultSet rows = select.executeQuery()) {
+            return rows.next() ? migration(id, rows.getLong(1), rows.getBytes(2)) : null;
+        }
+    }
+
+    static List<Migrate> all(Connection connection) throws SQLException {
+        List<Migrate> all = new ArrayList<>();
+        try (PreparedStatement select = connection.prepareStatement(
+                        "SELECT id, number, statements FROM paxos_migration ORDER BY number");
+                ResultSet rows = select.executeQuery()) {
+            while (rows.next()) {
+                all.add(migration(rows.getString(1), rows.getLong(2), rows.getBytes(3)));
+            }
+        }
+        return all;
+    }
+
+    private static Migrate migration(String id, long number, byte[] statements) throws SQLException {
+        try {
+            return Migrate.parseFrom(statements).toBuilder()
+                    .setId(id)
+                    .setSchema(number)
+                    .build();
+        } catch (InvalidProtocolBufferException e) {
+            throw new SQLException("the stored migration " + id + " is corrupt", e);
+        }
+    }
+
+    /** Records a migration as applied. */
+    static void note(PreparedStatement insert, Migrate migration) throws SQLException {
+        insert.setLong(1, migration.getSchema());
+        insert.setString(2, migration.getId());
+        insert.setBytes(
+                3,
+                Migrate.newBuilder()
+                        .addAllStatements(migration.getStatementsList())
+                        .build()
+                        .toByteArray());
+        insert.executeUpdate();
+    }
+
+    /**
+     * Applies a migration from the log.
+     * @return the command's result
+     * @throws SQLException if this member's database fails; other members would not get that result, so the node must
+     *     stop
+     * @throws IllegalStateException if this member's SQLite interprets the migration differently than the version that
+     *     performed the trial run
+     */
+    Answer execute(long slot, Instant logTime, Schema schema, Migrate migration) throws SQLException {
+        Migrate done = done(migration.getId());
+        if (done != null) {
+            return Answer.newBuilder().setDone(done).build();
+        } else if (migration.getSchema() != schema.number()) {
+            return Answer.newBuilder().setConflict("the schema has changed").build();
+        }
+        statements.clear(); // Prepared statements would prevent a table from being dropped.
+        Connections.run(statements.connection(), "SAVEPOINT paxos_migration_steps");
+        String problem = problem(schema, migration, logTime);
+        if (problem != null) {
+            Connections.run(statements.connection(), "ROLLBACK TO paxos_migration_steps");
+            Connections.run(statements.connection(), "RELEASE paxos_migration_steps");
+            return Answer.newBuilder().setRefused(problem).build();
+        }
+        Connections.run(statements.connection(), "RELEASE paxos_migration_steps");
+        note(
+                statements.get("INSERT INTO paxos_migration VALUES(?,?,?)"),
+                migration.toBuilder().setSchema(schema.number() + 1).build());
+        return Answer.newBuilder().setCommitted(slot).build();
+    }
+
+    /** {@return why every member refuses the migration; null if it was applied} */
+    private @Nullable String problem(Schema schema, Migrate migration, Instant logTime) throws SQLException {
+        dropTriggers(schema);
+        for (String sql : migration.getStatementsList()) {
+            if (!StatementPolicy.isSchemaChange(sql)) {
+                return "this changes no schema (" + SqlText.shown(sql) + ")";
+            }
+            String problem = apply(migration, sql, logTime);
+            if (problem != null) {
+                return problem;
+            }
+        }
+        if (!Schema.digest(statements.connection()).equals(migration.getDigest())) {
+            return differs(migration, "makes another schema", null);
+        }
+        return null;
+    }
+
+    /** {@return why every member refuses the statement; null if it was executed} */
+    private @Nullable String apply(Migrate migration, String sql, Instant logTime) throws SQLException {
+        Connection connection = statements.connection();
+        PreparedStatement statement;
+        try {
+            statement = connection.prepareStatement(sql);
+        } catch (SQLException e) { // The trial run prepared this statement successfully on the same schema.
+            if (!Connections.isStatementError(e)) {
+                throw e;
+            }
+            return differs(migration, "cannot be carried out: " + Connections.saysBriefly(e), e);
+        }
+        try (statement) {
+            AddedCheck check = AddedCheck.of(SqlText.statements(sql).get(0));
+            if (check == null) {
+                statement.execute();
+            } else if (check.isViolated(connection, logTime)) {
+                return "constraint failed"; // SQLite's message
+            } else {
+                add(check, statement);
+            }
+            return null;
+        } catch (SQLException e) {
+            if (!Connections.isDeterministic(e)) {
+                throw e;
+            }
+            return Connections.says(e); // The error depends on the rows, which are the same on every member.
+        }
+    }
+
+    private void add(AddedCheck check, PreparedStatement statement) throws SQLException {
+        try {
+            statement.execute();
+        } catch (SQLException e) {
+            if (!Connections.isDeterministic(e)) {
+                throw e;
+            }
+            check.addUnchecked(statements.connection()); // SQLite has used this member's clock
+        }
+    }
+
+    /**
+     * Handles a migration that behaves differently than in its trial run.
+     * @return the refusal if this member has the trial run's SQLite version, because the command then cannot have come
+     *     from a trial run
+     * @throws IllegalStateException if the versions differ, because continuing would give this member a different
+     *     schema than the others
+     */
+    private String differs(Migrate migration, String how, @Nullable Throwable cause) {
+        if (migration.getEngine().equals(engine)) {
+            return "no member has tried this migration out: it " + how;
+        }
+        throw new IllegalStateException(
+                "the migration '" + migration.getId() + "' passed its trial run with SQLite " + migration.getEngine()
+                        + ", but with this member's SQLite " + engine + " it " + how
+                        + ". Start this member with the same version of sqlite-jdbc as the others",
+                cause);
+    }
+
+    void createTriggers(Schema schema) throws SQLException {
+        for (Table table : schema.tables()) {
+            for (String trigger : table.triggers()) {
+                Connections.run(statements.connection(), trigger);
+            }
+        }
+    }
+
+    /** Drops the change-capture triggers, which would prevent a table from being renamed. */
+    void dropTriggers(Schema schema) throws SQLException {
+        for (Table table : schema.tables()) {
+            for (ChangeCapture.Change change : ChangeCapture.Change.values()) {
+                Connections.run(statements.connection(), "DROP TRIGGER temp." + table.trigger(change));
+            }
+        }
+    }
+}

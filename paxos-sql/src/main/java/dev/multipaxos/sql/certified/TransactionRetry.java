@@ -1,0 +1,135 @@
+package dev.multipaxos.sql.certified;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Commit;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Step;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Retries a transaction until the data that it relied on is unchanged between its trial run and its slot in the log.
+ */
+public final class TransactionRetry {
+    public static final int MAX = 50;
+    private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+    private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private static final int QUEUED_AFTER = 3; // failed attempts
+    // The wait is bounded, because the lock holder may be waiting for a leader.
+    private static final long TURN_MILLIS = 2_000;
+
+    private final LongAdder conflicts = new LongAdder();
+    private final ReentrantLock turn = new ReentrantLock(true);
+
+    /** {@return the number of transaction retries} */
+    public long conflicts() {
+        return conflicts.sum();
+    }
+
+    /**
+     * The outcome of one attempt.
+     * @param result the result for the caller
+     * @param commit the command to propose; null if there are no writes
+     * @param answer the result of that command
+     */
+    public record Attempt<T extends @Nullable Object>(
+            T result, @Nullable Commit commit, Answer answer) {
+        public Attempt(T result, @Nullable Commit commit) {
+            this(result, commit, Answer.getDefaultInstance());
+        }
+    }
+
+    public <T extends @Nullable Object> T run(
+            Supplier<CompletableFuture<Attempt<T>>> rehearse, Function<Request, CompletableFuture<Answer>> propose) {
+        try {
+            return runUntilDone(rehearse, propose);
+        } finally {
+            if (turn.isHeldByCurrentThread()) {
+                turn.unlock();
+            }
+        }
+    }
+
+    private <T extends @Nullable Object> T runUntilDone(
+            Supplier<CompletableFuture<Attempt<T>>> rehearse, Function<Request, CompletableFuture<Answer>> propose) {
+        List<Step> refused = List.of();
+        for (int attempt = 1; ; attempt++) {
+            // The command is proposed on the thread that finished the trial run, so the caller wakes up only once.
+            Attempt<T> ended = Futures.await(rehearse.get().thenCompose(found -> proposed(found, propose)));
+            Answer answer = ended.answer();
+            Commit commit = ended.commit();
+            if (commit == null || answer.hasCommitted()) {
+                return ended.result();
+            } else if (answer.hasRefused() && commit.getStepsList().equals(refused)) {
+                // The same steps passed the trial run and were refused twice, so concurrent transactions are not the
+                // cause.
+                throw new SqlException.Constraint(
+                        answer.getRefused()
+                                + ". Each row is checked as it is written: if a statement writes several rows that"
+                                + " refer to each other, write them one by one: insert the referenced rows first, and"
+                                + " delete them last",
+                        null);
+            } else if (attempt == MAX) {
+                throw new SqlException.Conflict("the transaction conflicted with others " + MAX + " times: "
+                        + answer.getConflict() + answer.getRefused()
+                        + ". Nothing has taken effect. Try again later, or access fewer contended rows");
+            }
+            conflicts.increment();
+            refused = answer.hasRefused() ? commit.getStepsList() : List.of();
+            if (attempt < QUEUED_AFTER || !hasTurn()) {
+                pause(attempt);
+            }
+        }
+    }
+
+    private static <T extends @Nullable Object> CompletableFuture<Attempt<T>> proposed(
+            Attempt<T> found, Function<Request, CompletableFuture<Answer>> propose) {
+        Commit commit = found.commit();
+        if (commit == null) {
+            return CompletableFuture.completedFuture(found);
+        }
+        CompletableFuture<Answer> answer;
+        try {
+            answer = propose.apply(Request.newBuilder().setCommit(commit).build());
+        } catch (IllegalArgumentException e) {
+            throw new SqlException.Refused("the transaction changes too much data: " + e.getMessage()
+                    + ". Split it into several transactions");
+        }
+        return answer.thenApply(said -> new Attempt<>(found.result(), commit, said));
+    }
+
+    /**
+     * Acquires the lock that serializes transactions after several conflicts, so that they cannot keep conflicting with
+     * each other. Returns whether this thread holds the lock.
+     */
+    private boolean hasTurn() {
+        if (turn.isHeldByCurrentThread()) {
+            return true;
+        }
+        try {
+            return turn.tryLock(TURN_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    /** Backs off for a random time, so that conflicting transactions retry at different times. */
+    private static void pause(int attempt) {
+        long most = Backoff.delay(PAUSE_NANOS, PAUSE_NANOS_MAX, attempt);
+        LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(most));
+    }
+
+}

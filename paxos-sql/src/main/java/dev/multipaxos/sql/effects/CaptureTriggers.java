@@ -1,0 +1,140 @@
+package dev.multipaxos.sql.effects;
+
+import dev.multipaxos.sql.text.SqlText.Token;
+
+/**
+ * Builds the temporary triggers that report the keys of a table's changed rows. Reporting a key too many is harmless,
+ * because the row's final image is read afterwards. Keys are therefore reported before the change wherever they are
+ * known, so that no RAISE in another trigger can skip the report. SQLite runs temporary triggers before all others.
+ */
+final class CaptureTriggers {
+    /** The function that takes a table id and a rowid. */
+    static final String MARK_ROWID = ParsedStatement.RESERVED + "mark";
+
+    /** The function that takes a table id, whether the key is complete, and the next values of the key. */
+    static final String MARK_KEY = ParsedStatement.RESERVED + "mark_key";
+
+    private static final int VALUES_PER_CALL = 96; // Older versions of SQLite accept 100 arguments.
+
+    private final StatementCache statements;
+    private final TableShape shape;
+    private final int id;
+
+    private CaptureTriggers(StatementCache statements, TableShape shape, int id) {
+        this.statements = statements;
+        this.shape = shape;
+        this.id = id;
+    }
+
+    /** {@return the CREATE statement of each trigger, by its name} */
+    static Map<String, String> of(StatementCache statements, TableShape shape, int id) throws SQLException {
+        return new CaptureTriggers(statements, shape, id).all();
+    }
+
+    private Map<String, String> all() throws SQLException {
+        String replaced = markReplacedRows();
+        String markOld = mark("old.") + ";";
+        String markNew = mark("new.") + ";";
+        Map<String, String> triggers = new LinkedHashMap<>();
+        if (!replaced.isEmpty()) {
+            add(triggers, "BEFORE INSERT", replaced);
+        }
+        add(triggers, "AFTER INSERT", markNew);
+        add(triggers, "BEFORE DELETE", markOld);
+        if (shape.hasRowid()) {
+            String rowid = shape.key().get(0);
+            add(triggers, "BEFORE UPDATE", markOld + mark("new.") + " WHERE new." + rowid + " IS NOT old." + rowid + ";" + replaced);
+        } else {
+            add(triggers, "BEFORE UPDATE", markOld + markNew + replaced);
+            add(triggers, "AFTER UPDATE", markNew); // REPLACE may have substituted a default for NULL.
+        }
+        return triggers;
+    }
+
+    private void add(Map<String, String> triggers, String event, String body) {
+        String name = ParsedStatement.RESERVED + id + "_" + triggers.size();
+        triggers.put(
+                name, "CREATE TEMP TRIGGER " + name + " " + event + " ON " + shape.qualified() + " BEGIN " + body + " END");
+    }
+
+    private String mark(String prefix) {
+        List<String> key = shape.key().stream().map(column -> prefix + column).toList();
+        if (shape.hasRowid()) {
+            return "SELECT " + MARK_ROWID + "(" + id + "," + key.get(0) + ")";
+        }
+        List<String> calls = new ArrayList<>();
+        for (int from = 0; from < key.size(); from += VALUES_PER_CALL) {
+            int to = Math.min(key.size(), from + VALUES_PER_CALL);
+            calls.add(MARK_KEY + "(" + id + "," + (to == key.size() ? 1 : 0) + "," + String.join(",", key.subList(from, to)) + ")");
+        }
+        return "SELECT " + String.join(",", calls);
+    }
+
+    /**
+     * {@return statements that report the rows which conflict with the new row in a unique index} REPLACE deletes those
+     * rows without running delete triggers.
+     */
+    private String markReplacedRows() throws SQLException {
+        // A table named "new" would hide the new row.
+        String from = " FROM " + shape.qualified() + (shape.name().equalsIgnoreCase("new") ? " AS paxos_row" : "");
+        StringBuilder body = new StringBuilder();
+        for (Row index : statements.rows(
+                "SELECT name FROM pragma_index_list(?, 'main') WHERE \"unique\" AND (origin <> 'pk' OR ?)",
+                Cells.of(shape.name()),
+                Cells.of(shape.hasRowid() ? 1 : 0))) {
+            body.append(mark("")).append(from).append(" WHERE ").append(conflicts(index.getCells(0))).append(";");
+        }
+        return body.toString();
+    }
+
+    private String conflicts(Cell index) throws SQLException {
+        Cell sql = statements.value("SELECT sql FROM main.sqlite_schema WHERE type = 'index' AND name = ?", index);
+        IndexText text = sql.hasText() ? IndexText.of(SqlText.statements(sql.getText()).get(0)) : null;
+        Map<String, String> newValues = newValues();
+        String newRow = newValues.entrySet().stream()
+                .map(value -> value.getValue() + " AS " + SqlText.quoted(value.getKey()))
+                .collect(Collectors.joining(","));
+        List<String> conditions = new ArrayList<>();
+        for (Row part : statements.rows("SELECT name, coll FROM pragma_index_xinfo(?, 'main') WHERE key", index)) {
+            String collation = " COLLATE " + SqlText.quoted(part.getCells(1).getText());
+            String column = part.getCells(0).getText();
+            if (text == null || part.getCells(0).hasText()) {
+                conditions.add(SqlText.quoted(column) + "=" + newValues.get(column) + collation);
+            } else {
+                String term = text.terms().get(conditions.size());
+                conditions.add("(" + term + "\n)=(SELECT " + term + "\nFROM (SELECT " + newRow + "))" + collation);
+            }
+        }
+        if (text == null || text.where().isEmpty()) {
+            return TableShape.and(conditions);
+        }
+        // The expressions of a partial index may fail for a row that is not in it.
+        String applies = "EXISTS(SELECT 1 FROM (SELECT " + newRow + ") WHERE " + text.where() + "\n)";
+        boolean hasExpression = conditions.stream().anyMatch(condition -> condition.startsWith("("));
+        return (hasExpression ? applies + " AND " : "") + "(" + text.where() + "\n) AND " + TableShape.and(conditions);
+    }
+
+    /** {@return each column's new value} REPLACE substitutes the default for NULL in a NOT NULL column. */
+    private Map<String, String> newValues() throws SQLException {
+        Map<String, String> values = new LinkedHashMap<>();
+        for (Row column : statements.rows(
+                "SELECT name, iif(\"notnull\", dflt_value, NULL) FROM pragma_table_xinfo(?, 'main')",
+                Cells.of(shape.name()))) {
+            String value = "new." + SqlText.quoted(column.getCells(0).getText());
+            String fallback = column.getCells(1).getText();
+            List<Token> tokens = SqlText.statements(fallback).stream()
+                    .flatMap(text -> text.tokens().stream())
+                    .toList();
+            if (tokens.size() == 1 && tokens.get(0).kind() != SqlText.Kind.OTHER && !isValueKeyword(tokens.get(0))) {
+                fallback = "'" + tokens.get(0).text().replace("'", "''") + "'"; // A name is a string here.
+            }
+            boolean usable = !tokens.isEmpty() && !ParsedStatement.isVolatile(new SqlText(fallback, tokens));
+            values.put(column.getCells(0).getText(), usable ? "coalesce(" + value + ",(" + fallback + "\n))" : value);
+        }
+        return values;
+    }
+
+    private static boolean isValueKeyword(Token token) {
+        return token.is("TRUE") || token.is("FALSE") || token.is("NULL");
+    }
+}

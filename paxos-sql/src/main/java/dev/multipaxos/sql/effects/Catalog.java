@@ -1,0 +1,67 @@
+package dev.multipaxos.sql.effects;
+
+/** The rows of {@code sqlite_schema} at one moment, with the facts that decide how transactions are executed. */
+final class Catalog {
+
+    /** A row of {@code sqlite_schema}. An automatic index has no {@code sql}. */
+    record Entry(long rowid, String type, String name, String table, @Nullable String sql) {
+        boolean isApplicationTable() {
+            return type.equals("table") && !isOfSqlite() && !ParsedStatement.isReserved(name);
+        }
+
+        boolean isOfSqlite() {
+            return SqlText.folded(name).startsWith("sqlite_");
+        }
+    }
+
+    private final List<Entry> entries = new ArrayList<>();
+    private final boolean hasSequences;
+    private final boolean hasDeferredKeys;
+    private @Nullable Boolean isVolatile;
+
+    Catalog(StatementCache statements) throws SQLException {
+        for (Row row : statements.rows("SELECT rowid, type, name, tbl_name, sql FROM main.sqlite_schema ORDER BY rowid")) {
+            Cell sql = row.getCells(4);
+            entries.add(new Entry(
+                    row.getCells(0).getInteger(),
+                    text(row.getCells(1)),
+                    text(row.getCells(2)),
+                    text(row.getCells(3)),
+                    sql.equals(Cells.NULL) ? null : text(sql)));
+        }
+        hasSequences = hasTable("sqlite_sequence");
+        hasDeferredKeys = entries.stream()
+                .anyMatch(entry -> entry.sql() != null && SqlText.folded(entry.sql()).contains("deferred"));
+    }
+
+    private static String text(Cell cell) {
+        return String.valueOf(Cells.value(cell));
+    }
+
+    List<Entry> entries() {
+        return entries;
+    }
+
+    boolean hasTable(String name) {
+        return entries.stream().anyMatch(entry -> entry.type().equals("table") && entry.name().equalsIgnoreCase(name));
+    }
+
+    boolean hasSequences() {
+        return hasSequences;
+    }
+
+    /** {@return whether a foreign key may be deferred} */
+    boolean hasDeferredKeys() {
+        return hasDeferredKeys;
+    }
+
+    /** {@return whether a default, trigger or view reads the clock or draws random numbers} */
+    boolean isVolatile() {
+        if (isVolatile == null) {
+            isVolatile = entries.stream()
+                    .flatMap(entry -> SqlText.statements(Objects.requireNonNullElse(entry.sql(), "")).stream())
+                    .anyMatch(ParsedStatement::isVolatile);
+        }
+        return isVolatile;
+    }
+}

@@ -1,0 +1,221 @@
+package dev.multipaxos.sql.effects;
+
+import org.sqlite.Function;
+import org.sqlite.core.Codes;
+
+/** Collects the keys that {@link CaptureTriggers} report, and turns them into effects. */
+final class ChangeTracker {
+    private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
+    private static final long BYTES_TO_FLUSH = 1 << 20;
+    private static final int ROWID_BYTES = 16; // allows for the growth of the array
+    private static final int KEY_BYTES = 120; // the objects around an encoded key
+
+    private final StatementCache statements;
+    private final List<Tracked> byId = new ArrayList<>();
+    private final Map<String, Tracked> byDefinition = new HashMap<>();
+    private final List<Tracked> changed = new ArrayList<>();
+    private long bytes;
+
+    /** One definition of a table, and its keys that have changed since the last flush. */
+    private static final class Tracked {
+        final TableShape shape;
+        final Map<String, String> triggers;
+        final boolean isSequenced;
+        long[] rowids = new long[0];
+        int rowidCount;
+        Set<ByteString> keys = Set.of();
+        boolean isChanged;
+
+        Tracked(TableShape shape, Map<String, String> triggers, boolean isSequenced) {
+            this.shape = shape;
+            this.triggers = triggers;
+            this.isSequenced = isSequenced;
+        }
+    }
+
+    ChangeTracker(StatementCache statements) throws SQLException {
+        this.statements = statements;
+        Function.create(statements.connection(), CaptureTriggers.MARK_ROWID, new Function() {
+            @Override
+            protected void xFunc() throws SQLException {
+                markRowid(marked(value_int(0), ROWID_BYTES), value_long(1));
+            }
+        });
+        Function.create(statements.connection(), CaptureTriggers.MARK_KEY, new KeyFunction());
+    }
+
+    private final class KeyFunction extends Function {
+        private final Row.Builder key = Row.newBuilder();
+
+        @Override
+        protected void xFunc() throws SQLException {
+            for (int i = 2, count = args(); i < count; i++) {
+                int type = value_type(i);
+                key.addCells(
+                        switch (type) {
+                            case Codes.SQLITE_INTEGER -> Cells.of(value_long(i));
+                            case Codes.SQLITE_FLOAT -> Cells.of(value_double(i));
+                            case Codes.SQLITE_NULL -> Cells.NULL;
+                            default -> Cells.ofBytes(value_blob(i), type == Codes.SQLITE_TEXT);
+                        });
+            }
+            if (value_int(1) == 1) {
+                ByteString encoded = key.build().toByteString();
+                key.clear();
+                Tracked table = marked(value_int(0), 0);
+                table.keys = table.keys.isEmpty() ? new LinkedHashSet<>() : table.keys;
+                bytes += table.keys.add(encoded) ? KEY_BYTES + encoded.size() : 0;
+            }
+        }
+    }
+
+    private Tracked marked(int id, int moreBytes) throws SQLException {
+        bytes += moreBytes;
+        if (isOverflowing()) {
+            throw new SQLException("too many changed rows");
+        }
+        Tracked table = byId.get(id);
+        if (!table.isChanged) {
+            table.isChanged = true;
+            changed.add(table);
+        }
+        return table;
+    }
+
+    private static void markRowid(Tracked table, long rowid) {
+        if (table.rowidCount == table.rowids.length) {
+            table.rowids = Arrays.copyOf(table.rowids, table.rowidCount + table.rowidCount / 2 + 8);
+        }
+        table.rowids[table.rowidCount++] = rowid;
+    }
+
+    /** {@return whether one statement has changed more rows than the heap can track} */
+    boolean isOverflowing() {
+        return bytes > BYTES_MAX;
+    }
+
+    boolean isLarge() {
+        return bytes > BYTES_TO_FLUSH;
+    }
+
+    /** Creates and drops triggers so that they match the schema. */
+    void install(Catalog catalog) throws SQLException {
+        Map<String, String> missing = new LinkedHashMap<>();
+        for (Tracked table : tables(catalog)) {
+            missing.putAll(table.triggers);
+        }
+        for (Row row : statements.rows("SELECT name FROM temp.sqlite_schema WHERE type = 'trigger'")) {
+            if (missing.remove(row.getCells(0).getText()) == null) {
+                drop(row);
+            }
+        }
+        for (String trigger : missing.values()) {
+            statements.runOnce(trigger);
+        }
+    }
+
+    /** Drops the triggers of a table, which would prevent some forms of ALTER TABLE. */
+    void uninstall(String table) throws SQLException {
+        for (Row row : statements.rows(
+                "SELECT name FROM temp.sqlite_schema WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE",
+                Cells.of(table))) {
+            drop(row);
+        }
+    }
+
+    private void drop(Row trigger) throws SQLException {
+        statements.runOnce("DROP TRIGGER temp." + SqlText.quoted(trigger.getCells(0).getText()));
+    }
+
+    private List<Tracked> tables(Catalog catalog) throws SQLException {
+        Map<String, String> indexes = new HashMap<>();
+        for (Catalog.Entry entry : catalog.entries()) {
+            if (entry.type().equals("index")) {
+                indexes.merge(SqlText.folded(entry.table()), ";" + entry.sql(), String::concat);
+            }
+        }
+        List<Tracked> tables = new ArrayList<>();
+        for (Catalog.Entry entry : catalog.entries()) {
+            if (entry.isApplicationTable()) {
+                String definition = entry.sql() + indexes.get(SqlText.folded(entry.name()));
+                Tracked table = byDefinition.get(definition);
+                if (table == null) {
+                    TableShape shape = new TableShape(statements, entry.name());
+                    table = new Tracked(
+                            shape,
+                            CaptureTriggers.of(statements, shape, byId.size()),
+                            SqlText.folded(definition).contains("autoincrement"));
+                    byId.add(table);
+                    byDefinition.put(definition, table);
+                }
+                tables.add(table);
+            }
+        }
+        return tables;
+    }
+
+    /** Forgets the keys of a table that has been dropped, and returns the names of the other changed tables. */
+    List<String> dropped(String name) {
+        for (Iterator<Tracked> tables = changed.iterator(); tables.hasNext(); ) {
+            Tracked table = tables.next();
+            if (SqlText.folded(table.shape.name()).equals(name)) {
+                clear(table);
+                tables.remove();
+            }
+        }
+        return changed.stream().map(table -> table.shape.name()).toList();
+    }
+
+    /**
+     * Appends the current image or the deletion of each changed row, and forgets the keys.
+     *
+     * @return whether a table with AUTOINCREMENT has changed
+     */
+    boolean flush(EffectLog log) throws SQLException {
+        boolean sequenced = false;
+        for (Tracked table : changed) {
+            sequenced |= table.isSequenced;
+            log.append(Effect.newBuilder().setTable(table.shape.name()).build());
+            Arrays.sort(table.rowids, 0, table.rowidCount);
+            for (int i = 0; i < table.rowidCount; i++) {
+                if (i == 0 || table.rowids[i] != table.rowids[i - 1]) {
+                    append(table.shape, List.of(Cells.of(table.rowids[i])), log);
+                }
+            }
+            for (ByteString key : table.keys) {
+                append(table.shape, decoded(key), log);
+            }
+        }
+        clear();
+        return sequenced;
+    }
+
+    private static List<Cell> decoded(ByteString key) {
+        try {
+            return Row.parseFrom(key).getCellsList();
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a key that was just encoded cannot be decoded", e);
+        }
+    }
+
+    private void append(TableShape shape, List<Cell> key, EffectLog log) throws SQLException {
+        Row image = statements.get(shape.select(key)).first(key);
+        log.append(
+                image != null
+                        ? Effect.newBuilder().setPut(image).build()
+                        : Effect.newBuilder().setDelete(Row.newBuilder().addAllCells(key)).build());
+    }
+
+    void clear() {
+        changed.forEach(ChangeTracker::clear);
+        changed.clear();
+        bytes = 0;
+    }
+
+    private static void clear(Tracked table) {
+        table.isChanged = false;
+        table.rowidCount = 0;
+        table.rowids = table.rowids.length > 1_024 ? new long[0] : table.rowids;
+        table.keys = Set.of();
+    }
+}

@@ -1,0 +1,64 @@
+package dev.multipaxos.sql.effects;
+
+import java.util.UUID;
+
+/**
+ * Keeps a connection from committing, and thereby lets it check deferred foreign keys without ending its transaction.
+ *
+ * <p>The connection attaches a small in-memory database, on which a second connection holds a read lock. BEGIN IMMEDIATE
+ * includes that database in the transaction. COMMIT first checks the deferred constraints, and then fails to get the
+ * exclusive lock before it has written anything. The transaction and its savepoints remain open.
+ */
+final class CommitGuard implements AutoCloseable {
+    private final StatementCache guarded;
+    private final Connection blocker;
+
+    CommitGuard(StatementCache guarded) throws SQLException {
+        this.guarded = guarded;
+        String uri = "file:/paxos-guard-" + UUID.randomUUID() + "?vfs=memdb";
+        blocker = new SQLiteConfig().createConnection("jdbc:sqlite:" + uri);
+        try {
+            Connections.run(blocker, "CREATE TABLE paxos_guard(one UNIQUE)");
+            guarded.run("ATTACH ? AS paxos_guard", Cells.of(uri));
+            Connections.run(blocker, "BEGIN");
+            Connections.run(blocker, "SELECT count(*) FROM paxos_guard");
+            guarded.run("BEGIN IMMEDIATE");
+            checkDeferredKeys(); // This proves that the guard works, while there is nothing to commit.
+            guarded.run("ROLLBACK");
+        } catch (SQLException | RuntimeException e) {
+            blocker.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Checks the deferred foreign keys of the open transaction.
+     *
+     * @throws SQLException if one is violated
+     */
+    void checkDeferredKeys() throws SQLException {
+        guarded.database().busy_timeout(0);
+        try {
+            guarded.run("COMMIT");
+        } catch (SQLException e) {
+            if (Connections.isBusy(e)) {
+                return;
+            }
+            throw e;
+        } finally {
+            guarded.database().busy_timeout(Connections.BUSY_MILLIS);
+        }
+        throw new IllegalStateException("this build of SQLite commits although an attached database is locked: use the"
+                + " version of sqlite-jdbc that paxos-sql depends on");
+    }
+
+    /** Sets the value of last_insert_rowid() on the guarded connection. */
+    void setLastRowid(long rowid) throws SQLException {
+        guarded.run("REPLACE INTO paxos_guard.paxos_guard(rowid, one) VALUES(?, 1)", Cells.of(rowid));
+    }
+
+    @Override
+    public void close() throws SQLException {
+        blocker.close();
+    }
+}

@@ -1,0 +1,240 @@
+package dev.multipaxos.sql.effects;
+
+import com.google.protobuf.ExtensionRegistryLite;
+
+/**
+ * Applies the batches of the log to a member's database, inside the transaction of a slot. No trigger, foreign key
+ * action or CHECK constraint runs: the effects already contain their results. Owned by the apply thread.
+ */
+public final class EffectApplier {
+    private static final Logger LOG = LoggerFactory.getLogger(EffectApplier.class);
+
+    /** How long a receipt is kept, in log time. This is far longer than any caller retries. */
+    private static final long RECEIPT_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+    private static final Set<String> SCHEMA_VERBS = Set.of("CREATE", "ALTER", "DROP", "ANALYZE", "REINDEX");
+    private static final int BATCHES_PER_CLEANUP = 4_096;
+    private static final int CACHED_BYTES_MAX = 16 << 10;
+
+    private final StatementCache statements;
+    private final SchemaEditor editor;
+    private final String engine;
+    private final Map<String, TableShape> shapes = new HashMap<>();
+    private long batch;
+    private boolean ready; // whether the connection's schema is prepared for writing rows
+    private boolean hidesTriggers;
+    private boolean mayHaveChunks = true;
+    private boolean schemaChanged;
+
+    public EffectApplier(Connection connection) throws SQLException {
+        statements = new StatementCache(connection);
+        editor = new SchemaEditor(statements);
+        engine = statements.database().libversion();
+        statements.runOnce("PRAGMA foreign_keys=OFF");
+        statements.runOnce("PRAGMA ignore_check_constraints=ON");
+        batch = statements.value("SELECT batch FROM paxos_format").getInteger();
+    }
+
+    /** {@return the number of the last applied batch} */
+    public long batch() {
+        return batch;
+    }
+
+    /** {@return whether the schema has changed since the last call} */
+    public boolean takeSchemaChanged() {
+        boolean changed = schemaChanged;
+        schemaChanged = false;
+        return changed;
+    }
+
+    /** Stores a chunk whose base is the current batch. */
+    public void store(Chunk chunk) throws SQLException {
+        String sql = "REPLACE INTO paxos_chunk VALUES(?,?,?)";
+        statements.run(
+                sql,
+                Cells.of(chunk.getId()),
+                Cells.of(chunk.getIndex()),
+                Cell.newBuilder().setBlob(chunk.getEffects()).build());
+        mayHaveChunks = true;
+    }
+
+    /**
+     * Applies a batch whose base is the current batch.
+     *
+     * @param aloneInTransaction whether nothing else has been written in the open transaction
+     * @return null; or why every member rejects the batch, which no leader can have produced
+     * @throws SQLException if this member's database fails; the node must stop
+     */
+    public @Nullable String apply(Batch next, long logMillis, boolean aloneInTransaction) throws SQLException {
+        if (!aloneInTransaction) { // A savepoint makes SQLite copy every page that changes.
+            statements.run("SAVEPOINT paxos_batch");
+        }
+        String problem = tryApply(next, logMillis);
+        if (problem == null) {
+            statements.run("UPDATE paxos_format SET batch = ?", Cells.of(++batch));
+            if (mayHaveChunks) {
+                statements.run("DELETE FROM paxos_chunk");
+                mayHaveChunks = false;
+            }
+            if (batch % BATCHES_PER_CLEANUP == 0) {
+                statements.run("DELETE FROM paxos_receipt WHERE millis < ?", Cells.of(logMillis - RECEIPT_MILLIS));
+            }
+        } else {
+            LOG.error("rejecting the batch on top of batch {}: {}", batch, problem);
+            statements.run(aloneInTransaction ? "ROLLBACK" : "ROLLBACK TO paxos_batch");
+            if (aloneInTransaction) {
+                statements.run("BEGIN IMMEDIATE");
+            }
+            hidesTriggers = true; // forces the reload
+            useStoredSchema();
+        }
+        if (!aloneInTransaction) {
+            statements.run("RELEASE paxos_batch");
+        }
+        return problem;
+    }
+
+    private @Nullable String tryApply(Batch next, long logMillis) throws SQLException {
+        try {
+            applyEffects(next, logMillis);
+            return null;
+        } catch (ChunkInput.ReadFailed e) {
+            throw e.error();
+        } catch (IOException e) {
+            return "its effects are malformed: " + e.getMessage();
+        } catch (SQLException e) {
+            if (!Connections.isStatementError(e)) {
+                throw e;
+            } else if (next.getEngine().equals(engine) && Connections.isDeterministic(e)) {
+                return Connections.saysBriefly(e);
+            }
+            throw new IllegalStateException(
+                    "the leader executed batch " + (batch + 1) + " with SQLite " + next.getEngine()
+                            + ", but this member's SQLite " + engine + " cannot apply it: " + Connections.saysBriefly(e)
+                            + ". Start this member with the same version of sqlite-jdbc as the others",
+                    e);
+        }
+    }
+
+    private void applyEffects(Batch next, long logMillis) throws SQLException, IOException {
+        CodedInputStream in = next.getChunks() == 0
+                ? next.getEffects().newCodedInput()
+                : CodedInputStream.newInstance(new ChunkInput(statements, next));
+        TableShape table = null;
+        while (!in.isAtEnd()) {
+            Effect effect = in.readMessage(Effect.parser(), ExtensionRegistryLite.getEmptyRegistry());
+            in.resetSizeCounter();
+            switch (effect.getKindCase()) {
+                case TABLE -> table = shape(effect.getTable());
+                case PUT, DELETE -> {
+                    if (table == null) {
+                        throw new IOException("a row has no table");
+                    }
+                    write(table, effect);
+                }
+                case STATEMENT -> {
+                    table = null;
+                    runSchemaStatement(effect.getStatement());
+                }
+                case EDIT -> {
+                    table = null;
+                    useStoredSchema();
+                    editor.apply(effect.getEdit());
+                }
+                case SEQUENCES -> replaceSequences(effect.getSequences());
+                case RECEIPT -> store(effect.getReceipt(), logMillis);
+                case MIGRATION -> store(effect.getMigration());
+                case KIND_NOT_SET -> throw new IOException("an effect has no kind");
+            }
+        }
+    }
+
+    private TableShape shape(String name) throws SQLException, IOException {
+        if (!ready) {
+            hidesTriggers = editor.hide("type = 'trigger'", null);
+            ready = true;
+        }
+        TableShape shape = shapes.get(name);
+        if (shape == null) {
+            if (ParsedStatement.isReserved(name)) {
+                throw new IOException("the table " + name + " belongs to the library");
+            }
+            shape = new TableShape(statements, name);
+            shapes.put(name, shape);
+        }
+        return shape;
+    }
+
+    private void write(TableShape table, Effect effect) throws SQLException {
+        Row row = effect.hasPut() ? effect.getPut() : effect.getDelete();
+        List<Cell> cells = row.getCellsList();
+        String sql = effect.hasPut() ? table.put(cells) : table.delete(cells);
+        long before = hidesTriggers ? statements.database().total_changes() : 0;
+        statements.get(sql).run(cells);
+        if (hidesTriggers) {
+            long changed = statements.database().total_changes() - before;
+            if (changed > 1 || (effect.hasPut() && changed == 0)) {
+                throw new IllegalStateException("a trigger on " + table.name() + " ran while a batch was applied. Nothing"
+                        + " of the batch was committed. Check that no other program writes to the database, and restart"
+                        + " the member");
+            }
+        }
+        if (row.getSerializedSize() > CACHED_BYTES_MAX) {
+            statements.forget(sql);
+        }
+    }
+
+    private void runSchemaStatement(String sql) throws SQLException, IOException {
+        if (!sql.startsWith("PRAGMA main.user_version=")
+                && !sql.startsWith("PRAGMA main.application_id=")
+                && !SCHEMA_VERBS.contains(firstWord(sql))) {
+            throw new IOException("this changes no schema (" + SqlText.shown(sql) + ")");
+        }
+        useStoredSchema();
+        statements.runOnce(sql);
+    }
+
+    private static String firstWord(String sql) {
+        List<SqlText> parsed = SqlText.statements(sql);
+        return parsed.isEmpty() ? "" : parsed.get(0).verb();
+    }
+
+    /** Prepares for a schema change, which must see the triggers. */
+    private void useStoredSchema() throws SQLException {
+        if (hidesTriggers) {
+            editor.reload();
+        }
+        statements.clear();
+        shapes.clear();
+        hidesTriggers = false;
+        ready = false;
+        schemaChanged = true;
+    }
+
+    private void replaceSequences(String json) throws SQLException {
+        // In format 1, the empty table could remain on some members after the last AUTOINCREMENT table was dropped.
+        if (!json.equals("[]") || new Catalog(statements).hasSequences()) {
+            statements.run("DELETE FROM main.sqlite_sequence");
+            statements.run(
+                    "INSERT INTO main.sqlite_sequence(rowid, name, seq)"
+                            + " SELECT value ->> 0, value ->> 1, value ->> 2 FROM json_each(?)",
+                    Cells.of(json));
+        }
+    }
+
+    private void store(Receipt receipt, long logMillis) throws SQLException {
+        statements.run(
+                "REPLACE INTO paxos_receipt VALUES(?,?,?,?)",
+                Cells.of(receipt.getCaller()),
+                Cells.of(receipt.getTransaction()),
+                Cells.of(logMillis),
+                Cell.newBuilder().setBlob(receipt.getResponse().toByteString()).build());
+    }
+
+    private void store(Migrate migration) throws SQLException {
+        statements.run(
+                "INSERT INTO paxos_migration(id, statements) VALUES(?,?)",
+                Cells.of(migration.getId()),
+                Cell.newBuilder().setBlob(migration.toBuilder().clearId().build().toByteString()).build());
+    }
+}

@@ -1,0 +1,49 @@
+package dev.multipaxos.sql.effects;
+
+/**
+ * Digests a sample of rows, the same on every member, to detect divergence. The slot selects the table, and also the
+ * first rowid. The sample includes rowids and generated columns.
+ */
+public final class RowDigest {
+    private static final int ROWS = 1_000;
+    private static final long BYTES = 4 << 20;
+
+    private RowDigest() {}
+
+    public static OptionalLong of(StatementCache statements, long slot) throws SQLException {
+        List<String> tables = new Catalog(statements)
+                .entries().stream()
+                        .filter(Catalog.Entry::isApplicationTable)
+                        .map(Catalog.Entry::name)
+                        .sorted()
+                        .toList();
+        if (tables.isEmpty()) {
+            return OptionalLong.empty();
+        }
+        SplittableRandom random = new SplittableRandom(slot);
+        TableShape table = new TableShape(statements, tables.get(random.nextInt(tables.size())));
+        String key = String.join(",", table.key());
+        String from = " FROM " + table.qualified();
+        if (table.hasRowid()) {
+            long lowest = statements.value("SELECT min(" + key + ")" + from).getInteger();
+            long highest = statements.value("SELECT max(" + key + ")" + from).getInteger();
+            from += " WHERE " + key + " >= " + (lowest < highest ? random.nextLong(lowest, highest) : lowest);
+        }
+        long sum = 31L * tables.hashCode();
+        long bytes = 0;
+        String order = " ORDER BY " + table.keyOrder();
+        try (Prepared rows = new Prepared(statements.connection(), "SELECT " + key + ", *" + from + order + " LIMIT " + ROWS)) {
+            for (boolean more = rows.start(List.of()); more && bytes < BYTES; more = rows.next()) {
+                Row row = rows.row();
+                bytes += row.getSerializedSize();
+                sum = 31 * sum + Cells.digest(row.getCellsList()).hashCode();
+            }
+        } catch (SQLException e) {
+            if (!Connections.isStatementError(e)) {
+                throw e;
+            }
+            // A generated column cannot be computed for this row, on any member. The sample ends here.
+        }
+        return OptionalLong.of(sum);
+    }
+}

@@ -1,0 +1,201 @@
+package dev.multipaxos.sql.effects;
+
+/**
+ * The leader's connection for executing transactions. All transactions of a batch share one SQLite transaction, which
+ * is always rolled back: the leader applies the batch from the log like every other member. One thread at a time uses a
+ * workspace.
+ */
+public final class Workspace implements AutoCloseable {
+    private static final int INSTRUCTIONS = 1_000; // SQLite VM instructions between two checks for an interruption
+
+    private final StatementCache statements;
+    private final ChangeTracker tracker;
+    private final CommitGuard guard;
+
+    private @Nullable Catalog catalog;
+    private boolean tracking; // whether the capture triggers match the schema
+    private boolean schemaChanged; // whether a schema has changed inside a transaction, the temporary one included
+    private boolean open;
+    private Settings settings = Settings.getDefaultInstance(); // the connection's current state
+    private long lastRowid;
+    private long changes;
+    private BooleanSupplier interrupted = () -> false;
+
+    public Workspace(Path file) throws SQLException {
+        Connection connection = Connections.writer(file);
+        try {
+            statements = new StatementCache(connection);
+            tracker = new ChangeTracker(statements);
+            SqlFunctions.addNewId(connection);
+            SqlFunctions.add(connection, "changes", () -> changes);
+            ((SQLiteConnection) connection).setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, SqlLimits.VALUE_BYTES);
+            ProgressHandler.setHandler(connection, INSTRUCTIONS, new ProgressHandler() {
+                @Override
+                protected int progress() {
+                    return interrupted.getAsBoolean() ? 1 : 0;
+                }
+            });
+            ((SQLiteConnection) connection).addCommitListener(new SQLiteCommitListener() {
+                @Override
+                public void onCommit() {}
+
+                @Override
+                public void onRollback() {
+                    open = false;
+                }
+            });
+            guard = new CommitGuard(statements);
+        } catch (SQLException | RuntimeException e) {
+            connection.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Begins a batch.
+     *
+     * @param changesSchema whether the first transaction changes the schema. It may then not need the capture triggers
+     * @return the number of the last applied batch
+     */
+    public long begin(boolean foreignKeysOff, boolean changesSchema) throws SQLException {
+        if (foreignKeysOff != settings.getForeignKeysOff()) {
+            statements.runOnce("PRAGMA foreign_keys=" + !foreignKeysOff);
+            settings = settings.toBuilder().setForeignKeysOff(foreignKeysOff).build();
+        }
+        if (!tracking && !changesSchema) {
+            tracker.install(catalog());
+            tracking = true;
+        }
+        statements.run("BEGIN IMMEDIATE");
+        open = true;
+        return statements.value("SELECT batch FROM paxos_format").getInteger();
+    }
+
+    /** {@return whether the batch's transaction is open} SQLite rolls it back after some errors. */
+    public boolean isOpen() {
+        return open;
+    }
+
+    /** {@return whether this workspace must be closed after the current batch} */
+    public boolean isSchemaChanged() {
+        return schemaChanged;
+    }
+
+    /** {@return whether a default, trigger or view reads the clock or draws random numbers} */
+    public boolean isSchemaVolatile() throws SQLException {
+        return catalog().isVolatile();
+    }
+
+    /** {@return the receipt of a caller's latest transaction, unless that precedes the given one; otherwise null} */
+    public @Nullable Receipt receipt(long caller, long transaction) throws SQLException {
+        Row row = statements
+                .get("SELECT number, response FROM paxos_receipt WHERE caller = ? AND number >= ?")
+                .first(List.of(Cells.of(caller), Cells.of(transaction)));
+        try {
+            return row == null
+                    ? null
+                    : Receipt.newBuilder()
+                            .setTransaction(row.getCells(0).getInteger())
+                            .setResponse(Response.parseFrom(row.getCells(1).getBlob()))
+                            .build();
+        } catch (InvalidProtocolBufferException e) {
+            throw new SQLException("the table paxos_receipt is corrupt", e);
+        }
+    }
+
+    public boolean isMigrated(String id) throws SQLException {
+        return statements.value("SELECT 1 FROM paxos_migration WHERE id = ?", Cells.of(id)).hasInteger();
+    }
+
+    /** Ends the batch. */
+    public void rollback() throws SQLException {
+        tracker.clear();
+        if (open) {
+            statements.run("ROLLBACK");
+            open = false;
+        }
+    }
+
+    /** Gives the connection a caller's settings, except for foreign keys, which are fixed for the batch. */
+    void use(Settings wanted) throws SQLException {
+        if (wanted.getRecursiveTriggers() != settings.getRecursiveTriggers()
+                || wanted.getLegacyAlterTable() != settings.getLegacyAlterTable()) {
+            statements.runOnce("PRAGMA recursive_triggers=" + wanted.getRecursiveTriggers());
+            statements.runOnce("PRAGMA legacy_alter_table=" + wanted.getLegacyAlterTable());
+            settings = wanted.toBuilder().setForeignKeysOff(settings.getForeignKeysOff()).build();
+        }
+    }
+
+    Settings settings() {
+        return settings;
+    }
+
+    void setChanges(long count) {
+        changes = count;
+    }
+
+    void setLastRowid(long rowid) throws SQLException {
+        if (rowid != lastRowid) {
+            guard.setLastRowid(rowid);
+            lastRowid = rowid;
+        }
+    }
+
+    /** Reads last_insert_rowid() after a statement that may have changed it. */
+    void readLastRowid() throws SQLException {
+        lastRowid = statements.value("SELECT last_insert_rowid()").getInteger();
+    }
+
+    long lastRowid() {
+        return lastRowid;
+    }
+
+    void interruptWhen(BooleanSupplier condition) {
+        interrupted = condition;
+    }
+
+    StatementCache statements() {
+        return statements;
+    }
+
+    ChangeTracker tracker() {
+        return tracker;
+    }
+
+    CommitGuard guard() {
+        return guard;
+    }
+
+    Catalog catalog() throws SQLException {
+        if (catalog == null) {
+            catalog = new Catalog(statements);
+        }
+        return catalog;
+    }
+
+    /** Makes sure that changed rows are captured. */
+    void track() throws SQLException {
+        if (!tracking) {
+            schemaChanged = true;
+            tracker.install(catalog());
+            tracking = true;
+        }
+    }
+
+    /** Forgets what is known about the schema, because it is changing or a change is being rolled back. */
+    void invalidateSchema() throws SQLException {
+        schemaChanged = true;
+        tracking = false;
+        catalog = null;
+        statements.clear();
+    }
+
+    @Override
+    public void close() throws SQLException {
+        try {
+            statements.connection().close();
+        } finally {
+            guard.close();
+        }
+    }
+}

@@ -1,0 +1,325 @@
+package dev.multipaxos.sql.leader;
+
+/**
+ * Grants the write lock to one transaction after the other, and collects them in a batch. Guarded by the sequencer's
+ * mutex.
+ */
+final class BatchBuilder {
+    private static final Logger LOG = LoggerFactory.getLogger(BatchBuilder.class);
+
+    /** How long transactions that have asked to commit wait for the next step of one that shares their batch. */
+    private static final long SHARED_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** The transaction that holds the lock. */
+    private record Holder(Transaction transaction, StepRunner runner) {}
+
+    private final Path directory;
+    private final Timeouts timeouts;
+    private final LockQueue queue;
+    private final BooleanSupplier preempted;
+    private final Consumer<OpenBatch> complete;
+
+    private @Nullable Workspace workspace;
+    private @Nullable OpenBatch batch;
+    private @Nullable Holder holder;
+
+    /**
+     * Creates a builder.
+     *
+     * @param preempted whether the apply thread is waiting for the database
+     * @param complete receives each batch that has transactions
+     */
+    BatchBuilder(Path directory, Timeouts timeouts, LockQueue queue, BooleanSupplier preempted, Consumer<OpenBatch> complete) {
+        this.directory = directory;
+        this.timeouts = timeouts;
+        this.queue = queue;
+        this.preempted = preempted;
+        this.complete = complete;
+    }
+
+    /** {@return whether a SQLite write transaction is open} */
+    boolean isOpen() {
+        return batch != null;
+    }
+
+    /** {@return whether {@link #advance} has work that does not depend on a timeout} */
+    boolean hasReadyWork() {
+        return holder != null ? holder.transaction().pending != null : batch != null || queue.next() != null;
+    }
+
+    /** Attaches a step to its transaction, or responds to it. */
+    void accept(Step step) {
+        Write write = step.write;
+        Transaction known = queue.of(write.getCaller());
+        if (known != null && known.number() > write.getTransaction()) {
+            step.respond(Step.LOST); // The caller has moved on.
+            return;
+        }
+        boolean continues = known != null
+                && known.number() == write.getTransaction()
+                && known.pending == null
+                && known.completedSteps == write.getStep();
+        if (known != null && continues && write.getEnd() != Write.End.ABANDON) {
+            known.pending = step;
+            return;
+        } else if (known != null) {
+            abort(known, Step.LOST);
+        }
+        if (write.getEnd() == Write.End.ABANDON) {
+            step.respond(Response.getDefaultInstance());
+        } else if (write.getStep() == 0) {
+            queue.add(new Transaction(step));
+        } else {
+            step.respond(queue.responseToUnknown(write));
+        }
+    }
+
+    /**
+     * Does the next piece of work.
+     *
+     * @param own the step of the calling thread, which takes on only short work of others; null to take on any work
+     * @return false if there is nothing to do now
+     */
+    boolean advance(Path file, @Nullable Step own) {
+        Holder current = holder;
+        Transaction next = current != null ? current.transaction() : queue.next();
+        try {
+            if (current != null) {
+                return advanceHolder(current, own);
+            } else if (batch != null && (next == null || !batch.accepts(next))) {
+                close();
+            } else if (next == null || (own != null && batch == null && !own.equals(next.pending))) {
+                return false;
+            } else {
+                begin(next, file);
+            }
+        } catch (SQLException | RuntimeException | OutOfMemoryError | StackOverflowError e) {
+            // Nothing has been committed, so the member continues with a new connection.
+            LOG.warn("cannot execute a transaction on {}", file, e);
+            String why = e instanceof SQLException error ? Connections.saysBriefly(error) : e.toString();
+            if (next != null && next.equals(queue.of(next.caller()))) {
+                holder = null;
+                queue.end(
+                        next,
+                        new SqlFailure(Failure.Kind.FAILED, "the leader cannot execute the transaction: " + why)
+                                .rolledBack()
+                                .toResponse());
+            }
+            discard();
+        }
+        return true;
+    }
+
+    private boolean advanceHolder(Holder current, @Nullable Step own) throws SQLException {
+        Transaction transaction = current.transaction();
+        Step step = transaction.pending;
+        boolean shares = current.runner().shares();
+        long idleNanos = System.nanoTime() - transaction.lastActiveNanos;
+        if (step != null) {
+            if (own != null && !own.equals(step) && !shares) {
+                return false;
+            }
+            run(current, step);
+        } else if (shares && idleNanos > SHARED_IDLE_NANOS) {
+            suspend(current);
+        } else if (idleNanos > timeouts.idle().toNanos()) {
+            // A transaction that has only read can continue later if its results are still the same.
+            abort(transaction, current.runner().recorded().hasWritten() ? idle() : Step.LOST);
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    private Response idle() {
+        return new SqlFailure(
+                        Failure.Kind.IDLE,
+                        "the transaction was rolled back, because it held the write lock for " + timeouts.idle().toMillis()
+                                + " ms without running a statement (SqlDatabase.Builder.idleLockTimeout). Do slow work"
+                                + " outside the transaction")
+                .rolledBack()
+                .toResponse();
+    }
+
+    private void begin(Transaction transaction, Path file) throws SQLException {
+        if (workspace == null) {
+            workspace = new Workspace(file);
+        }
+        if (batch == null) {
+            batch = new OpenBatch(workspace, directory, transaction);
+        }
+        OpenBatch open = batch;
+        Write first = transaction.first;
+        Receipt receipt = workspace.receipt(first.getCaller(), first.getTransaction());
+        if (receipt != null) {
+            boolean same = receipt.getTransaction() == first.getTransaction();
+            queue.end(transaction, same ? receipt.getResponse().toBuilder().setBatch(open.base).build() : Step.LOST);
+            return;
+        } else if (first.hasMigration() && workspace.isMigrated(first.getMigration().getId())) {
+            queue.end(
+                    transaction,
+                    new SqlFailure(Failure.Kind.MIGRATED, "'" + first.getMigration().getId() + "' was already applied")
+                                    .rolledBack()
+                                    .toResponse()
+                                    .toBuilder()
+                                    .setBatch(open.base)
+                                    .build());
+            return;
+        }
+        Holder current = new Holder(
+                transaction,
+                new StepRunner(
+                        workspace,
+                        new RecordedTransaction(
+                                workspace, open.log, first.getSettings(), first.hasMigration() ? first.getMigration() : null),
+                        !open.finished.isEmpty(),
+                        () -> preempted.getAsBoolean() || open.isOverdue(),
+                        timeouts,
+                        () -> directory.toFile().getUsableSpace()));
+        queue.grant();
+        holder = current;
+        if (transaction.wasSuspended) {
+            resume(current);
+        }
+        transaction.lastActiveNanos = System.nanoTime();
+    }
+
+    private void resume(Holder current) throws SQLException {
+        Transaction transaction = current.transaction();
+        try {
+            if (!transaction.history.isComplete()
+                    || current.runner().run(transaction.history.replay(), null).hasFailure()) {
+                abort(transaction, Step.LOST); // The caller's own replay reports the conflict.
+            }
+        } catch (StepRunner.Suspended e) {
+            abort(transaction, Step.LOST);
+        }
+    }
+
+    private void run(Holder current, Step step) throws SQLException {
+        Transaction transaction = current.transaction();
+        Write write = step.write;
+        Response.Builder response;
+        try {
+            response = write.getEnd() == Write.End.RESOLVE
+                    ? History.lost().toResponse().toBuilder()
+                    : current.runner().run(write.getStatementsList(), step);
+        } catch (StepRunner.Suspended e) {
+            suspend(current);
+            return;
+        }
+        if (write.getEnd() != Write.End.NONE) {
+            finish(current, step, response);
+        } else if (response.getFailure().getRolledBack()) {
+            abort(transaction, response.build());
+        } else {
+            if (current.runner().shares()) {
+                remember(transaction, write, response);
+            }
+            transaction.completedSteps++;
+            transaction.pending = null;
+            transaction.lastActiveNanos = System.nanoTime();
+            step.respond(response.build());
+        }
+    }
+
+    private static void remember(Transaction transaction, Write write, Response.Builder response) {
+        int index = 0;
+        for (Statement statement : write.getStatementsList()) {
+            transaction.history.add(
+                    statement, statement.getSeen().isEmpty() ? response.getResults(index++) : Result.getDefaultInstance());
+        }
+    }
+
+    private void finish(Holder current, Step step, Response.Builder response) throws SQLException {
+        OpenBatch open = Objects.requireNonNull(batch);
+        RecordedTransaction recorded = current.runner().recorded();
+        Write.End end = step.write.getEnd();
+        boolean commits = end == Write.End.AUTO_COMMIT
+                ? !response.getFailure().getRolledBack()
+                : end == Write.End.COMMIT && !response.hasFailure();
+        if (commits) {
+            try {
+                open.commit(recorded);
+            } catch (SqlFailure e) {
+                response.setFailure(e.failure());
+                commits = false;
+            }
+        }
+        if (current.transaction().first.hasMigration()) {
+            response.clearResults(); // A script's results would only fill the receipt.
+        }
+        if (!commits) {
+            recorded.abort();
+            response.clearResults();
+            if (response.hasFailure()) {
+                response.getFailureBuilder().setRolledBack(true);
+            }
+        }
+        open.add(current.transaction(), step, response.build());
+        queue.finished(current.transaction());
+        holder = null;
+    }
+
+    private void suspend(Holder current) throws SQLException {
+        current.runner().recorded().abort();
+        holder = null;
+        if (current.runner().shares()) {
+            queue.suspend(current.transaction());
+        } else {
+            queue.end(current.transaction(), Step.LOST); // The apply thread needs the database.
+        }
+        close();
+    }
+
+    private void abort(Transaction transaction, Response response) {
+        Holder current = holder;
+        queue.end(transaction, response);
+        if (current != null && current.transaction().equals(transaction)) {
+            holder = null;
+            try {
+                current.runner().recorded().abort();
+            } catch (SQLException e) {
+                LOG.warn("cannot roll a transaction back; its batch is executed again", e);
+                discard();
+            }
+        }
+    }
+
+    private void close() throws SQLException {
+        OpenBatch closing = Objects.requireNonNull(batch);
+        Workspace used = Objects.requireNonNull(workspace);
+        closing.seal();
+        used.rollback();
+        batch = null;
+        if (used.isSchemaChanged()) {
+            discard();
+        }
+        if (closing.finished.isEmpty()) {
+            closing.log.close();
+        } else {
+            complete.accept(closing);
+        }
+    }
+
+    /** Closes the connection. The callers of the open batch send their transactions again. */
+    void discard() {
+        if (holder != null) {
+            queue.end(holder.transaction(), Step.LOST);
+            holder = null;
+        }
+        if (batch != null) {
+            batch.respond(Step.LOST);
+            batch.log.close();
+            batch = null;
+        }
+        try {
+            if (workspace != null) {
+                workspace.close();
+            }
+        } catch (SQLException e) {
+            LOG.warn("cannot close the connection that executes transactions", e);
+        }
+        workspace = null;
+    }
+}

@@ -1,0 +1,139 @@
+package dev.multipaxos.sql.leader;
+
+/** Proposes a batch, in several commands if necessary, and responds to its transactions once the outcome is known. */
+final class BatchProposer {
+    private static final Logger LOG = LoggerFactory.getLogger(BatchProposer.class);
+    private static final int HEADER_BYTES = 96; // the fields of a command other than the effects
+    private static final int CHUNK_BYTES_MAX = 1 << 20;
+    private static final int CHUNKS_IN_FLIGHT = 4;
+
+    private final Cluster cluster;
+    private final String engine;
+
+    BatchProposer(Cluster cluster, String engine) {
+        this.cluster = cluster;
+        this.engine = engine;
+    }
+
+    /** {@return a future that completes when the transactions have their responses} */
+    CompletableFuture<?> propose(OpenBatch batch) {
+        // Applying a batch takes about as long as executing it.
+        Duration deadline = cluster.link().callDeadline().plusNanos(4 * (System.nanoTime() - batch.startNanos));
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        Runnable send = () -> {
+            try (EffectLog log = batch.log) {
+                Request last = sendChunks(batch.base, log, deadline);
+                CompletableFuture<?> unused = cluster.propose(last, deadline).whenComplete((result, failure) -> {
+                    if (failure == null) {
+                        answer.complete(result);
+                    } else {
+                        answer.completeExceptionally(failure);
+                    }
+                });
+            } catch (IOException | RuntimeException e) {
+                answer.completeExceptionally(new NotProposed(e));
+            }
+        };
+        CompletableFuture<?> done = answer.handle((result, failure) -> {
+            respond(batch, result, failure);
+            return true;
+        });
+        if (batch.log.size() <= chunkBytes()) {
+            send.run();
+        } else {
+            Thread thread = new Thread(send, "paxos-sql-chunks");
+            thread.setDaemon(true);
+            thread.start();
+        }
+        return done;
+    }
+
+    /** The command that would have made the batch take effect was not proposed. */
+    private static final class NotProposed extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        NotProposed(Exception cause) {
+            super(cause);
+        }
+    }
+
+    private int chunkBytes() {
+        return Math.max(1, Math.min(CHUNK_BYTES_MAX, cluster.link().commandBytesMax()) - HEADER_BYTES);
+    }
+
+    /** Proposes all but the last part of the effects, and returns the command with the last part. */
+    private Request sendChunks(long base, EffectLog log, Duration deadline) throws IOException {
+        long id = ThreadLocalRandom.current().nextLong();
+        int bytes = chunkBytes();
+        int chunks = (int) (Math.max(0, log.size() - 1) / bytes);
+        Deque<CompletableFuture<Answer>> inFlight = new ArrayDeque<>();
+        for (int index = 0; index < chunks || !inFlight.isEmpty(); ) {
+            if (index < chunks && inFlight.size() < CHUNKS_IN_FLIGHT) {
+                Chunk.Builder chunk = Chunk.newBuilder().setBase(base).setId(id).setIndex(index);
+                chunk.setEffects(log.read((long) index++ * bytes, bytes));
+                inFlight.add(cluster.propose(Request.newBuilder().setChunk(chunk).build(), deadline));
+            } else if (!inFlight.remove().join().hasCommitted()) {
+                throw new PaxosException.NotExecuted("another leader's batch was chosen first");
+            }
+        }
+        long from = (long) chunks * bytes;
+        Batch.Builder batch = batch(base, log.read(from, (int) (log.size() - from)));
+        return Request.newBuilder().setBatch(chunks == 0 ? batch : batch.setId(id).setChunks(chunks)).build();
+    }
+
+    private Batch.Builder batch(long base, ByteString effects) {
+        return Batch.newBuilder().setBase(base).setEffects(effects).setEngine(engine);
+    }
+
+    private static void respond(OpenBatch batch, @Nullable Answer answer, @Nullable Throwable failure) {
+        if (answer != null && answer.hasCommitted()) {
+            batch.finished.forEach(one -> one.step().respond(one.response()));
+        } else if (answer != null && answer.hasRefused()) {
+            batch.respond(failed(Failure.Kind.FAILED, "the members cannot apply the transaction: " + answer.getRefused()));
+        } else if (failure == null) {
+            batch.respond(Step.LOST); // Another leader's batch was chosen first.
+        } else {
+            Throwable cause = failure;
+            while ((cause instanceof NotProposed || cause instanceof CompletionException) && cause.getCause() != null) {
+                cause = cause.getCause();
+            }
+            LOG.debug("the batch on top of batch {} was not confirmed", batch.base, cause);
+            boolean hadNoEffect = failure instanceof NotProposed
+                    || (cause instanceof PaxosException known && !known.mayHaveBeenApplied());
+            if (!hadNoEffect) {
+                batch.respond(Step.UNKNOWN);
+            } else if (cause instanceof PaxosException.DiskFull) {
+                batch.respond(failed(Failure.Kind.DISK_FULL, String.valueOf(cause.getMessage())));
+            } else if (cause instanceof PaxosException) {
+                batch.respond(Step.LOST);
+            } else {
+                batch.respond(failed(Failure.Kind.FAILED, "the leader cannot propose the transaction: " + cause));
+            }
+        }
+    }
+
+    private static Response failed(Failure.Kind kind, String message) {
+        return new SqlFailure(kind, message).rolledBack().toResponse();
+    }
+
+    /** Gives a batch with one transaction to a client of format 1, and returns whether the client will propose it. */
+    boolean handOver(OpenBatch batch) {
+        OpenBatch.Finished only = batch.finished.get(0);
+        try (EffectLog log = batch.log) {
+            if (log.size() > chunkBytes()) {
+                batch.respond(failed(
+                        Failure.Kind.REFUSED,
+                        "the transaction changes too much data for this version of the client: upgrade the client"));
+                return false;
+            }
+            if (log.size() > 0) {
+                only.step().handOver(batch(batch.base, log.read(0, (int) log.size())).build());
+            }
+            batch.respond(only.response());
+            return log.size() > 0;
+        } catch (IOException e) {
+            batch.respond(failed(Failure.Kind.FAILED, "the leader cannot read the transaction's changes: " + e));
+            return false;
+        }
+    }
+}

@@ -1,0 +1,14 @@
+package dev.multipaxos.sql.leader;
+
+/** The operations of a running node that the SQL database uses. Any thread may call them, and none of them blocks. */
+public interface Cluster {
+
+    /** {@return the link to the node} */
+    ServiceLink<Request, Answer> link();
+
+    /** Proposes a command, like {@link dev.multipaxos.PaxosNode#propose}. */
+    CompletableFuture<Answer> propose(Request command, Duration deadline);
+
+    /** Runs a function on the apply thread between two slots, like {@link dev.multipaxos.PaxosNode#read}. */
+    <T> CompletableFuture<T> read(Consistency consistency, Supplier<T> query);
+}

@@ -1,0 +1,120 @@
+package dev.multipaxos.sql.leader;
+
+/** The transactions that wait for the write lock, in order of arrival. Guarded by the sequencer's mutex. */
+final class LockQueue {
+    private static final int REMEMBERED = 1_024;
+    private static final long UPGRADE_WAIT_MILLIS = 5_000;
+
+    /** Why a transaction was rolled back while its caller was idle. */
+    private record Ended(long transaction, Response response) {}
+
+    private final Timeouts timeouts;
+    private final Deque<Transaction> waiting = new ArrayDeque<>();
+    private final Map<Long, Transaction> byCaller = new HashMap<>(); // includes the holder of the lock
+    private final Map<Long, Ended> ended = new LinkedHashMap<>();
+
+    LockQueue(Timeouts timeouts) {
+        this.timeouts = timeouts;
+    }
+
+    @Nullable
+    Transaction of(long caller) {
+        return byCaller.get(caller);
+    }
+
+    @Nullable
+    Transaction next() {
+        return waiting.peek();
+    }
+
+    void add(Transaction transaction) {
+        byCaller.put(transaction.caller(), transaction);
+        waiting.add(transaction);
+    }
+
+    /** Removes the next transaction from the queue, because it gets the lock. */
+    void grant() {
+        waiting.remove();
+    }
+
+    /** Gives a suspended transaction the first place. */
+    void suspend(Transaction transaction) {
+        transaction.wasSuspended = true;
+        waiting.addFirst(transaction);
+    }
+
+    /** Forgets the holder of the lock, whose last step is part of the batch. */
+    void finished(Transaction holder) {
+        byCaller.remove(holder.caller());
+    }
+
+    /** Ends a transaction. If its caller is idle, the caller's next step gets the response. */
+    void end(Transaction transaction, Response response) {
+        byCaller.remove(transaction.caller());
+        waiting.remove(transaction);
+        if (transaction.pending != null) {
+            transaction.pending.respond(response);
+        } else if (response.hasFailure()) {
+            ended.put(transaction.caller(), new Ended(transaction.number(), response));
+            if (ended.size() > REMEMBERED) {
+                ended.remove(ended.keySet().iterator().next());
+            }
+        }
+    }
+
+    /** {@return the response to a step of a transaction that is not here} */
+    Response responseToUnknown(Write write) {
+        Ended known = ended.get(write.getCaller());
+        return known != null && known.transaction() == write.getTransaction() ? known.response() : Step.LOST;
+    }
+
+    /** Makes the callers of all waiting transactions go to the leader. */
+    void clear() {
+        while (!waiting.isEmpty()) {
+            end(waiting.peek(), Step.LOST);
+        }
+    }
+
+    /**
+     * Ends the waits that are cancelled or have timed out.
+     *
+     * @param canUpgrade false if the write lock does not exist yet, because a member runs an earlier version
+     */
+    void expire(boolean canUpgrade) {
+        long nowNanos = System.nanoTime();
+        for (Transaction transaction : List.copyOf(waiting)) {
+            Step step = transaction.pending;
+            SqlFailure failure = step == null || transaction.wasSuspended
+                    ? null
+                    : failure(step, TimeUnit.NANOSECONDS.toMillis(nowNanos - step.arrivalNanos), canUpgrade);
+            if (failure != null) {
+                end(transaction, failure.rolledBack().toResponse());
+            }
+        }
+    }
+
+    private @Nullable SqlFailure failure(Step step, long waitedMillis, boolean canUpgrade) {
+        Write write = step.write;
+        Statement last = write.getStatementsCount() == 0
+                ? Statement.newBuilder().setSql("BEGIN").build()
+                : write.getStatements(write.getStatementsCount() - 1);
+        long limit = write.getLockTimeoutMillis() > 0 ? write.getLockTimeoutMillis() : timeouts.lock().toMillis();
+        if (step.isCancelled()) {
+            return SqlFailure.cancelled(last.getSql());
+        } else if (!canUpgrade && waitedMillis > UPGRADE_WAIT_MILLIS) {
+            return SqlFailure.notUpgraded();
+        } else if (last.getTimeoutMillis() > 0 && waitedMillis > last.getTimeoutMillis()) {
+            return new SqlFailure(
+                    Failure.Kind.TIMEOUT,
+                    "the query timeout of " + last.getTimeoutMillis() + " ms passed while the statement waited for the"
+                            + " write lock (" + SqlText.shown(last.getSql()) + ")");
+        } else if (waitedMillis > limit) {
+            return new SqlFailure(
+                    Failure.Kind.LOCK_TIMEOUT,
+                    "the database is locked: other transactions held the write lock for " + limit + " ms (lockTimeout)."
+                            + " Nothing has taken effect. Keep read-write transactions short, and do not start one"
+                            + " while the same thread has another one open");
+        }
+        return null;
+    }
+}

@@ -1,0 +1,109 @@
+package dev.multipaxos.sql.leader;
+
+/** The transactions that the leader has executed on top of the last applied batch. Guarded by the sequencer's mutex. */
+final class OpenBatch {
+    /** No transaction joins a batch after this time, counted from the first request to commit. */
+    private static final long JOIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /** A transaction that has joined is suspended after this time, counted likewise. */
+    private static final long SHARE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private static final int JOIN_BYTES = 256 << 10;
+
+    /** The last step of a transaction, with the response that it gets once the batch is chosen. */
+    record Finished(Step step, Response response) {}
+
+    final long base;
+    final EffectLog log;
+    final List<Finished> finished = new ArrayList<>();
+    final long startNanos = System.nanoTime();
+
+    private final Workspace workspace;
+    private final boolean foreignKeysOff;
+    private final Set<Long> callers = new HashSet<>();
+    private long firstFinishNanos;
+    private boolean closed; // to further transactions
+    private String sequences;
+    private boolean shipsSequences;
+
+    OpenBatch(Workspace workspace, Path directory, Transaction first) throws SQLException {
+        this.workspace = workspace;
+        this.foreignKeysOff = first.first.getSettings().getForeignKeysOff();
+        this.base = workspace.begin(foreignKeysOff, first.changesSchema());
+        this.log = new EffectLog(directory);
+        this.sequences = RecordedTransaction.sequences(workspace);
+    }
+
+    /** {@return whether a transaction can run after those in this batch} */
+    boolean accepts(Transaction next) {
+        Step step = next.pending;
+        return !finished.isEmpty()
+                && !closed
+                && workspace.isOpen()
+                && !workspace.isSchemaChanged()
+                && step != null
+                && !step.proposedByCaller
+                && !next.wasSuspended
+                && !next.first.hasMigration()
+                && next.first.getSettings().getForeignKeysOff() == foreignKeysOff
+                && !callers.contains(next.caller()) // The caller's receipt is not in the database yet.
+                && log.size() < JOIN_BYTES
+                && System.nanoTime() - firstFinishNanos < JOIN_NANOS;
+    }
+
+    /** {@return whether transactions have waited too long for this batch to be proposed} */
+    boolean isOverdue() {
+        return !finished.isEmpty() && System.nanoTime() - firstFinishNanos > SHARE_NANOS;
+    }
+
+    /**
+     * Completes a transaction's effects.
+     *
+     * @throws SqlFailure if it cannot commit
+     */
+    void commit(RecordedTransaction recorded) throws SQLException {
+        String now = recorded.hasWritten() ? sequences(workspace) : sequences;
+        recorded.finish();
+        shipsSequences |= !now.isEmpty() && (recorded.hasChangedSequencedTable() || !now.equals(sequences));
+        sequences = now;
+    }
+
+    private static String sequences(Workspace workspace) {
+        try {
+            return RecordedTransaction.sequences(workspace);
+        } catch (SQLException e) {
+            throw SqlFailure.of(e, "SELECT * FROM sqlite_sequence").rolledBack();
+        }
+    }
+
+    /** Adds the response to a transaction's last step. */
+    void add(Transaction transaction, Step step, Response response) {
+        Write write = step.write;
+        if (finished.isEmpty()) {
+            firstFinishNanos = System.nanoTime();
+        }
+        finished.add(new Finished(step, response.toBuilder().setBatch(base + 1).build()));
+        callers.add(write.getCaller());
+        closed |= step.proposedByCaller || transaction.first.hasMigration();
+        if (!step.proposedByCaller && write.getEnd() != Write.End.ROLLBACK) {
+            log.append(Effect.newBuilder()
+                    .setReceipt(Receipt.newBuilder()
+                            .setCaller(write.getCaller())
+                            .setTransaction(write.getTransaction())
+                            .setResponse(response))
+                    .build());
+        }
+    }
+
+    /** Appends the last effects. Applying rows changes sqlite_sequence in its own way, so the leader's state follows. */
+    void seal() {
+        if (shipsSequences) {
+            log.append(Effect.newBuilder().setSequences(sequences).build());
+        }
+    }
+
+    /** Gives all finished transactions the same response. */
+    void respond(Response response) {
+        finished.forEach(one -> one.step().respond(response));
+    }
+}

@@ -1,0 +1,255 @@
+package dev.multipaxos.sql.leader;
+
+/**
+ * Executes the cluster's transactions while this member leads, and keeps one batch in flight at a time. Safety does not
+ * depend on leadership: a batch takes effect only on top of the batch that it names.
+ *
+ * <p>The work is done under one mutex, by the thread {@code paxos-sql-leader} or by a local caller that would otherwise
+ * wait. SQLite has one writer, so the apply thread takes the database over for each slot that writes. It finds an open
+ * batch only if another member's batch was chosen, and then discards it.
+ */
+public final class Sequencer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Sequencer.class);
+    private static final long BUSY_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long IDLE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** How long a client of format 1 has to propose its batch before other transactions go ahead. */
+    private static final long HAND_OVER_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /**
+     * The state of the member's database.
+     *
+     * @param file the current file
+     * @param engine the version of SQLite
+     * @param batch the number of the last applied batch; negative before the upgrade to format 2
+     */
+    public record Database(Path file, String engine, long batch) {
+        boolean isUpgraded() {
+            return batch >= 0;
+        }
+    }
+
+    private final ReentrantLock mutex = new ReentrantLock();
+    private final ConcurrentLinkedQueue<Step> inbox = new ConcurrentLinkedQueue<>();
+    private final Thread thread = new Thread(this::run, "paxos-sql-leader");
+    private final LockQueue queue;
+    private final BatchBuilder builder;
+
+    private volatile @Nullable Cluster cluster;
+    private volatile @Nullable Database database;
+    private volatile boolean applying; // whether the apply thread has the database, or is waiting for it
+    private volatile boolean sleepsLong;
+    private volatile boolean hasWork;
+    private volatile boolean caughtUp; // whether this leader has applied the batches of earlier leaders
+    private volatile boolean closed;
+
+    // The mutex guards the following fields.
+    private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(true);
+    private long handedOverBase = -1;
+    private long handedOverNanos;
+    private long expiredNanos = System.nanoTime();
+
+    public Sequencer(Path directory, Timeouts timeouts) {
+        queue = new LockQueue(timeouts);
+        builder = new BatchBuilder(directory, timeouts, queue, () -> applying || closed, this::propose);
+        thread.setDaemon(true);
+    }
+
+    /** Starts to serve, once the node is running. */
+    public void start(Cluster running) {
+        cluster = running;
+        thread.start();
+    }
+
+    /**
+     * Hands over a step.
+     *
+     * @param mayWork whether the calling thread may execute it, which saves two thread switches
+     */
+    public void submit(Step step, boolean mayWork) {
+        inbox.add(step);
+        if (closed) {
+            rejectInbox();
+        } else if (mayWork && mutex.tryLock()) {
+            boolean leftWork;
+            try {
+                leftWork = drive(step);
+            } finally {
+                mutex.unlock();
+            }
+            if (leftWork || sleepsLong) {
+                LockSupport.unpark(thread);
+            }
+        } else {
+            LockSupport.unpark(thread);
+        }
+    }
+
+    private void run() {
+        while (!closed) {
+            mutex.lock();
+            try {
+                drive(null);
+                Database current = database;
+                sleepsLong = !hasWork && current != null && current.isUpgraded();
+            } catch (RuntimeException | Error e) {
+                LOG.error("the SQL leader has failed, and continues with the next transactions", e);
+                builder.discard();
+            } finally {
+                mutex.unlock();
+            }
+            LockSupport.parkNanos(sleepsLong ? IDLE_TICK_NANOS : BUSY_TICK_NANOS);
+        }
+    }
+
+    /**
+     * Works until nothing is left to do, or until the calling thread's own step has its response.
+     *
+     * @return whether the sequencer's thread should continue
+     */
+    private boolean drive(@Nullable Step own) {
+        Cluster node = cluster;
+        if (node == null || closed) {
+            return false;
+        }
+        hasWork = true;
+        try {
+            while (true) {
+                for (Step step = inbox.poll(); step != null; step = inbox.poll()) {
+                    builder.accept(step);
+                }
+                Database current = database;
+                if (current == null || !node.link().isLeader()) {
+                    caughtUp = false;
+                    builder.discard();
+                    queue.clear();
+                    return false;
+                }
+                expireWaits(current.isUpgraded() || node.link().isEnabled());
+                if (!mayExecute(node)) {
+                    return false;
+                } else if (own != null && own.response().isDone()) {
+                    return builder.hasReadyWork();
+                } else if (!builder.advance(Objects.requireNonNull(database).file(), own)) {
+                    return own != null && builder.hasReadyWork();
+                }
+            }
+        } finally {
+            hasWork = builder.isOpen() || queue.next() != null;
+        }
+    }
+
+    private void expireWaits(boolean canUpgrade) {
+        long nowNanos = System.nanoTime();
+        if (nowNanos - expiredNanos > BUSY_TICK_NANOS) {
+            expiredNanos = nowNanos;
+            queue.expire(canUpgrade);
+        }
+    }
+
+    /** {@return whether transactions can be executed now} If not, this starts the work that is missing. */
+    private boolean mayExecute(Cluster node) {
+        if (applying || closed || !inFlight.isDone()) {
+            return false;
+        }
+        Database current = Objects.requireNonNull(database);
+        if (!caughtUp) {
+            await(node.read(Consistency.LINEARIZABLE, () -> caughtUp = true));
+            return false;
+        } else if (!current.isUpgraded()) {
+            if (node.link().isEnabled()) {
+                Request upgrade = Request.newBuilder().setUpgrade(Upgrade.getDefaultInstance()).build();
+                await(node.propose(upgrade, Duration.ofDays(1)));
+            }
+            return false;
+        }
+        return current.batch() != handedOverBase || System.nanoTime() - handedOverNanos > HAND_OVER_NANOS;
+    }
+
+    /** Executes nothing until a future completes. After a failure, the next tick continues. */
+    private void await(CompletableFuture<?> future) {
+        inFlight = future;
+        CompletableFuture<?> unused = future.thenRun(() -> {
+            if (!applying) { // Otherwise the end of the slot wakes the thread.
+                LockSupport.unpark(thread);
+            }
+        });
+    }
+
+    private void propose(OpenBatch batch) {
+        BatchProposer proposer =
+                new BatchProposer(Objects.requireNonNull(cluster), Objects.requireNonNull(database).engine());
+        if (!batch.finished.get(0).step().proposedByCaller) {
+            await(proposer.propose(batch));
+        } else if (proposer.handOver(batch)) {
+            handedOverBase = batch.base;
+            handedOverNanos = System.nanoTime();
+        }
+    }
+
+    /** Takes the database over for the apply thread, until {@link #endApply}. */
+    public void beginApply() {
+        applying = true;
+        mutex.lock();
+        try {
+            if (builder.isOpen()) {
+                builder.discard();
+            }
+        } finally {
+            mutex.unlock();
+        }
+    }
+
+    /** Like {@link #beginApply}, but returns false instead of disturbing a transaction. */
+    public boolean tryBeginApply() {
+        if (!mutex.tryLock()) {
+            return false;
+        }
+        try {
+            applying = !builder.isOpen();
+            return applying;
+        } finally {
+            mutex.unlock();
+        }
+    }
+
+    /** Closes the executing connection, because the schema or the file changes. Requires {@link #beginApply}. */
+    public void disconnect() {
+        mutex.lock();
+        try {
+            builder.discard();
+        } finally {
+            mutex.unlock();
+        }
+    }
+
+    /** Gives the database back. */
+    public void endApply(Database now) {
+        database = now;
+        applying = false;
+        if (hasWork) {
+            LockSupport.unpark(thread);
+        }
+    }
+
+    private void rejectInbox() {
+        for (Step step = inbox.poll(); step != null; step = inbox.poll()) {
+            step.respond(Step.LOST);
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        LockSupport.unpark(thread);
+        mutex.lock();
+        try {
+            builder.discard();
+            queue.clear();
+            rejectInbox();
+        } finally {
+            mutex.unlock();
+        }
+        Threads.join(thread);
+    }
+}

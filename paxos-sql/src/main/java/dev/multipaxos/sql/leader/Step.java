@@ -1,0 +1,51 @@
+package dev.multipaxos.sql.leader;
+
+/** A {@link Write} that has been handed to the {@link Sequencer}, with its eventual response. */
+public final class Step {
+    static final Response LOST = Response.newBuilder().setStatus(Response.Status.LOST).build();
+    static final Response UNKNOWN = Response.newBuilder().setStatus(Response.Status.UNKNOWN).build();
+
+    final Write write;
+    final boolean proposedByCaller;
+    final long arrivalNanos = System.nanoTime();
+    private final CompletableFuture<Response> response = new CompletableFuture<>();
+    private volatile boolean cancelled;
+    private volatile @Nullable Batch batch;
+
+    /**
+     * Creates a step.
+     *
+     * @param proposedByCaller whether the caller is a client of format 1, which proposes the transaction's batch itself
+     */
+    public Step(Write write, boolean proposedByCaller) {
+        this.write = write;
+        this.proposedByCaller = proposedByCaller;
+    }
+
+    /** {@return the response} It always arrives, and stages that are chained to it must not block. */
+    public CompletableFuture<Response> response() {
+        return response;
+    }
+
+    /** {@return the batch for the caller to propose; null if there is none} Valid once the response has arrived. */
+    public @Nullable Batch batch() {
+        return batch;
+    }
+
+    /** Stops the step if it is waiting for the lock or running a statement. */
+    public void cancel() {
+        cancelled = true;
+    }
+
+    boolean isCancelled() {
+        return cancelled;
+    }
+
+    void handOver(Batch toPropose) {
+        batch = toPropose;
+    }
+
+    void respond(Response with) {
+        response.complete(with);
+    }
+}

@@ -1,0 +1,149 @@
+package dev.multipaxos.sql.leader;
+
+/**
+ * Runs the steps of the transaction that holds the write lock, within its time and size limits.
+ *
+ * <p>A transaction <i>shares</i> its batch if others in it have already asked to commit. It must not keep them waiting,
+ * so it can be suspended: it is rolled back, and replayed at the start of the next batch. It is also suspended before its
+ * caller would see an error that is based on unchosen writes, or a result that a replay might not reproduce.
+ */
+final class StepRunner {
+    private static final long DISK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** The transaction must start again in the next batch. */
+    static final class Suspended extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        Suspended() {
+            super(null, null, false, false);
+        }
+    }
+
+    private final Workspace workspace;
+    private final RecordedTransaction recorded;
+    private final boolean shares;
+    private final BooleanSupplier mustYield;
+    private final Timeouts timeouts;
+    private final LongSupplier freeDiskBytes;
+
+    private @Nullable SqlFailure interruption;
+    private boolean yielded;
+    private long nextDiskCheckNanos = System.nanoTime() + DISK_CHECK_NANOS;
+    private long minFreeDiskBytes = -1;
+
+    /**
+     * Creates a runner.
+     *
+     * @param mustYield whether the transaction must give up the database now
+     */
+    StepRunner(
+            Workspace workspace,
+            RecordedTransaction recorded,
+            boolean shares,
+            BooleanSupplier mustYield,
+            Timeouts timeouts,
+            LongSupplier freeDiskBytes) {
+        this.workspace = workspace;
+        this.recorded = recorded;
+        this.shares = shares;
+        this.mustYield = mustYield;
+        this.timeouts = timeouts;
+        this.freeDiskBytes = freeDiskBytes;
+    }
+
+    RecordedTransaction recorded() {
+        return recorded;
+    }
+
+    boolean shares() {
+        return shares;
+    }
+
+    /**
+     * Runs statements until one fails.
+     *
+     * @param step the step that has the statements; null for a replay after a suspension
+     * @return the results, and the failure if there was one
+     */
+    Response.Builder run(List<Statement> statements, @Nullable Step step) throws SQLException, Suspended {
+        boolean interactive = step == null || step.write.getEnd() == Write.End.NONE;
+        Response.Builder response = Response.newBuilder();
+        ResultBudget budget = new ResultBudget(!interactive);
+        for (Statement statement : statements) {
+            boolean isReplay = !statement.getSeen().isEmpty();
+            Result result;
+            try {
+                result = execute(statement, step, interactive || isReplay, isReplay ? new ResultBudget(false) : budget);
+                ExpectedRows.check(statement, result, response.getResultsCount());
+            } catch (SqlFailure e) {
+                if (isReplay && History.digest(e.failure()).equals(statement.getSeen())) {
+                    continue;
+                } else if (shares && interactive) {
+                    throw new Suspended();
+                }
+                SqlFailure stopped = e.equals(interruption) ? e.rolledBack() : History.conflict(statement);
+                return response.setFailure((isReplay ? stopped : e).failure());
+            }
+            if (!isReplay) {
+                response.addResults(result);
+            } else if (!History.digest(result).equals(statement.getSeen())) {
+                return response.setFailure(History.conflict(statement).failure());
+            }
+        }
+        return response;
+    }
+
+    private Result execute(Statement statement, @Nullable Step step, boolean interactive, ResultBudget budget) throws SQLException, Suspended {
+        ParsedStatement parsed = ParsedStatement.of(statement.getSql());
+        if (mustYield.getAsBoolean() || (shares && (parsed.kind().changesSchema() || (interactive && parsed.isVolatile())))) {
+            throw new Suspended();
+        }
+        long timeoutMillis = statement.getTimeoutMillis() > 0
+                ? statement.getTimeoutMillis()
+                : parsed.kind().changesSchema() ? Long.MAX_VALUE : timeouts.statement().toMillis();
+        long startNanos = System.nanoTime();
+        interruption = null;
+        Result result;
+        try {
+            result = recorded.execute(
+                    statement,
+                    parsed,
+                    budget,
+                    () -> isInterrupted(statement, step, startNanos, timeoutMillis));
+        } catch (SqlFailure e) {
+            if (yielded) {
+                throw new Suspended();
+            } else if (interruption != null && e.failure().getRolledBack()) {
+                interruption = interruption.rolledBack();
+            }
+            throw interruption != null ? interruption : e;
+        }
+        if (shares && interactive && result.getRowsCount() > 0 && recorded.hasWritten() && workspace.isSchemaVolatile()) {
+            throw new Suspended();
+        }
+        return result;
+    }
+
+    private boolean isInterrupted(Statement statement, @Nullable Step step, long startNanos, long timeoutMillis) {
+        long nowNanos = System.nanoTime();
+        if (mustYield.getAsBoolean()) {
+            yielded = true;
+        } else if (step != null && step.isCancelled()) {
+            interruption = SqlFailure.cancelled(statement.getSql());
+        } else if (TimeUnit.NANOSECONDS.toMillis(nowNanos - startNanos) > timeoutMillis) {
+            interruption = SqlFailure.timedOut(statement.getSql(), timeoutMillis);
+        } else if (nowNanos - nextDiskCheckNanos > 0) {
+            nextDiskCheckNanos = nowNanos + DISK_CHECK_NANOS;
+            long freeBytes = freeDiskBytes.getAsLong();
+            minFreeDiskBytes = minFreeDiskBytes < 0 ? freeBytes / 2 : minFreeDiskBytes;
+            if (freeBytes < minFreeDiskBytes) {
+                interruption = new SqlFailure(
+                        Failure.Kind.TOO_LARGE,
+                        "half of the leader's free disk space was used up while the transaction ran: sort or change fewer"
+                                + " rows at a time");
+            }
+        }
+        return yielded || interruption != null;
+    }
+
+}

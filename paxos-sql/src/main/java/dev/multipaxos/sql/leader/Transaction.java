@@ -1,0 +1,43 @@
+package dev.multipaxos.sql.leader;
+
+/** A transaction that waits for the write lock or holds it. Guarded by the sequencer's mutex. */
+final class Transaction {
+    final Write first;
+
+    /** The completed steps, kept while the transaction may have to be run again in the next batch. */
+    final History history = new History();
+
+    int completedSteps;
+    long lastActiveNanos;
+
+    /** Whether the transaction has held the lock. It then has the first place in the queue, and does not time out. */
+    boolean wasSuspended;
+
+    /** The step that has not been responded to; null while the caller is idle. */
+    @Nullable
+    Step pending;
+
+    Transaction(Step step) {
+        this.first = step.write.toBuilder().clearStatements().build();
+        this.pending = step;
+    }
+
+    long caller() {
+        return first.getCaller();
+    }
+
+    long number() {
+        return first.getTransaction();
+    }
+
+    /** {@return whether the pending step changes the schema} */
+    boolean changesSchema() {
+        try {
+            return pending != null
+                    && pending.write.getStatementsCount() > 0
+                    && ParsedStatement.of(pending.write.getStatements(0).getSql()).kind().changesSchema();
+        } catch (SqlFailure e) {
+            return false; // The failure is reported when the statement runs.
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package dev.multipaxos.sql.machine;
+
+/**
+ * The writing connection to one database file, in one command format. Exactly one of {@code certified} and {@code
+ * applier} is set.
+ */
+record OpenDatabase(Path file, StatementCache statements, String engine, @Nullable CertifiedDatabase certified, @Nullable EffectApplier applier)
+        implements AutoCloseable {
+
+    /**
+     * Opens a file.
+     *
+     * @throws IOException if the file is from a later version
+     */
+    static OpenDatabase open(Path file, CrashPoints crashPoints) throws SQLException, IOException {
+        Connection connection = Connections.writer(file);
+        try {
+            SqlFunctions.addNewId(connection);
+            StatementCache statements = new StatementCache(connection);
+            String engine = statements.database().libversion();
+            long format = FormatUpgrade.formatOf(connection);
+            // Before the upgrade, user_version does not belong to the application, and is 0.
+            long stated = format == 1 ? statements.value("PRAGMA user_version").getInteger() : format;
+            if (stated > (format == 1 ? 0 : FormatUpgrade.FORMAT)) {
+                throw new IOException(file + " has format " + stated + ", which this version of paxos-sql cannot read:"
+                        + " restart this member with the later version");
+            }
+            return format == 1
+                    ? new OpenDatabase(file, statements, engine, new CertifiedDatabase(connection, file, crashPoints), null)
+                    : new OpenDatabase(file, statements, engine, null, new EffectApplier(connection));
+        } catch (SQLException | IOException | RuntimeException e) {
+            connection.close();
+            throw e;
+        }
+    }
+
+    /** {@return the number of the last applied batch; negative before the upgrade} */
+    long batch() {
+        return applier == null ? -1 : applier.batch();
+    }
+
+    @Override
+    public void close() throws SQLException {
+        statements.connection().close();
+    }
+}

@@ -1,0 +1,75 @@
+package dev.multipaxos.sql.machine;
+
+import dev.multipaxos.DurableStateMachine.Entry;
+
+/**
+ * Writes snapshots, and creates database files from them. A database of command format 2 is copied page by page, which
+ * keeps its rowids. A database of format 1 is written as a {@link Dump}, which members of earlier versions can read.
+ */
+final class Snapshots {
+    private static final int FILE_FORMAT = 2;
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    private Snapshots() {}
+
+    /** Writes the state that a reader sees. The copy takes as much space in the directory as the database. */
+    static void write(Readers.Reader reader, DatabaseFiles files, OutputStream out) throws IOException, SQLException {
+        if (FormatUpgrade.formatOf(reader.connection()) == 1) {
+            Dump.write(reader, out);
+            return;
+        }
+        Path copy = files.temporary();
+        try {
+            DB source = reader.connection().getDatabase();
+            int code = source.backup("main", copy.toString(), (remaining, pages) -> reader.connection());
+            if (code != SQLiteErrorCode.SQLITE_OK.code) {
+                throw DB.newSQLException(code, "cannot copy it to " + copy);
+            }
+            reader.close();
+            DumpHead.newBuilder().setFormat(FILE_FORMAT).setFileBytes(Files.size(copy)).build().writeDelimitedTo(out);
+            Files.copy(copy, out);
+        } finally {
+            files.discard(copy);
+        }
+    }
+
+    /**
+     * Creates a database file, which is not synced yet.
+     *
+     * @param snapshot the content; null for an empty database
+     */
+    static void create(Path file, long slot, List<Entry> entries, @Nullable InputStream snapshot)
+            throws IOException, SQLException {
+        InputStream in = snapshot == null ? InputStream.nullInputStream() : new BufferedInputStream(snapshot, BUFFER_BYTES);
+        DumpHead head = snapshot == null ? null : head(in);
+        boolean isFile = head != null && head.getFormat() == FILE_FORMAT;
+        if (head != null && isFile && Files.copy(in, file) != head.getFileBytes()) {
+            throw new IOException("the snapshot should have a database of " + head.getFileBytes() + " bytes, but has "
+                    + Files.size(file));
+        }
+        try (Connection connection = Connections.loader(file)) {
+            Connections.run(connection, "BEGIN");
+            if (isFile) {
+                Connections.run(connection, "DELETE FROM paxos_entry"); // These are the sender's.
+            } else {
+                LibraryTables.create(connection);
+            }
+            LibraryTables.store(new StatementCache(connection), slot, entries);
+            if (head != null && !isFile) {
+                SqlFunctions.addNewId(connection); // A table may use it as a default.
+                Dump.read(head, in, connection);
+            }
+            Connections.run(connection, "COMMIT");
+        }
+    }
+
+    private static DumpHead head(InputStream in) throws IOException {
+        DumpHead head = DumpHead.parseDelimitedFrom(in);
+        if (head == null || (head.getFormat() != Dump.FORMAT && head.getFormat() != FILE_FORMAT)) {
+            throw new IOException("the snapshot is not a SQL database, or is from a later version of paxos-sql: it has"
+                    + " format " + (head == null ? "none" : head.getFormat()) + ", but this version reads at most "
+                    + FILE_FORMAT);
+        }
+        return head;
+    }
+}

@@ -1,0 +1,229 @@
+package dev.multipaxos.sql.server;
+
+/**
+ * Receives the calls of other processes. It reassembles large requests, executes each call once however often it
+ * arrives, and responds within {@link #POLL_NANOS}, so that callers do not mistake a long wait for a failed member.
+ * Thread-safe.
+ */
+final class CallServer implements AutoCloseable {
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long KEEP_LARGE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final int PART_BYTES = 512 << 10;
+    private static final long UPLOAD_BYTES_MAX = Math.max(SqlLimits.REQUEST_BYTES, Runtime.getRuntime().maxMemory() / 4);
+
+    /** Executes complete requests. No method may block. */
+    interface Handler {
+        /** {@return the step, which has been submitted} */
+        Step write(Write write);
+
+        CompletableFuture<Response> read(ReadServer reads, Read read, BooleanSupplier cancelled);
+
+        ReadServer newReadServer();
+    }
+
+    private final long id = new SecureRandom().nextLong() | 1;
+    private final Handler handler;
+    private final ServiceLink<Request, Answer> link;
+    private final Map<Long, Caller> callers = new ConcurrentHashMap<>();
+    private final AtomicLong uploadBytes = new AtomicLong();
+    private final Thread sweeper = new Thread(this::sweep, "paxos-sql-calls");
+    private volatile boolean closed;
+
+    CallServer(Handler handler, ServiceLink<Request, Answer> link) {
+        this.handler = handler;
+        this.link = link;
+        sweeper.setDaemon(true);
+        sweeper.start();
+    }
+
+    void serve(Call call, RequestService.Responder<Answer> responder) {
+        Caller known = callers.get(call.getCaller());
+        boolean continues = call.getServer() == id && known != null && known.has(call.getNumber());
+        if (!continues && !call.getAnyMember() && !link.isLeader()) {
+            responder.redirect();
+        } else if (call.getServer() != id) {
+            respond(responder, CallResponse.newBuilder().setStatus(CallResponse.Status.UNKNOWN));
+        } else {
+            (known != null ? known : callers.computeIfAbsent(call.getCaller(), unused -> new Caller())).serve(call, responder);
+        }
+    }
+
+    private void respond(RequestService.Responder<Answer> responder, CallResponse.Builder response) {
+        responder.respond(Answer.newBuilder().setCall(response.setServer(id)).build());
+    }
+
+    private void sweep() {
+        while (!closed) {
+            LockSupport.parkNanos(SWEEP_NANOS);
+            long nowNanos = System.nanoTime();
+            callers.values().removeIf(caller -> caller.sweep(nowNanos));
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        LockSupport.unpark(sweeper);
+        Threads.join(sweeper);
+    }
+
+    /** A caller's latest call, and its snapshots. The instance guards its fields. */
+    private final class Caller {
+        private final ReadServer reads = handler.newReadServer();
+        private long number;
+        private long usedNanos = System.nanoTime();
+        private ByteString upload = ByteString.EMPTY;
+        private boolean started;
+        private boolean removed;
+        private Runnable cancel = () -> {};
+        private @Nullable ByteString response;
+        private RequestService.@Nullable Responder<Answer> waiting;
+        private boolean running;
+
+        synchronized boolean has(long call) {
+            return number == call;
+        }
+
+        synchronized void serve(Call call, RequestService.Responder<Answer> responder) {
+            if (call.getCancel()) {
+                if (call.getNumber() == number) {
+                    cancel.run();
+                }
+                respond(responder, CallResponse.newBuilder());
+                return;
+            }
+            if (call.getNumber() > number && call.getRequestOffset() == 0 && !removed) {
+                begin(call.getNumber());
+            }
+            if (call.getNumber() != number || removed || (started ? !running && response == null : call.getRequestOffset() > upload.size())) {
+                respond(responder, CallResponse.newBuilder().setStatus(CallResponse.Status.UNKNOWN));
+                return;
+            }
+            usedNanos = System.nanoTime();
+            if (!started && call.getRequestOffset() == upload.size()) {
+                receive(call, responder);
+            }
+            if (response != null) {
+                deliver(responder, response, call.getResponseOffset());
+            } else if (!started) {
+                respond(responder, CallResponse.newBuilder());
+            } else {
+                releaseWaiting();
+                waiting = responder;
+            }
+        }
+
+        private void begin(long next) {
+            if (running) {
+                cancel.run(); // The caller has given up on that call.
+            }
+            releaseWaiting();
+            dropUpload();
+            number = next;
+            started = false;
+            running = false;
+            response = null;
+            cancel = () -> {};
+        }
+
+        private void receive(Call call, RequestService.Responder<Answer> responder) {
+            String refusal = call.getWrite() && upload.isEmpty() ? responder.writeRefusal() : null;
+            boolean isLast = upload.size() + call.getData().size() >= call.getRequestBytes();
+            upload = upload.concat(call.getData());
+            boolean tooMuch = uploadBytes.addAndGet(call.getData().size()) > UPLOAD_BYTES_MAX && !isLast;
+            if (refusal != null) {
+                reject(Failure.Kind.DENIED, refusal);
+            } else if (tooMuch || call.getRequestBytes() > SqlLimits.REQUEST_BYTES) {
+                reject(Failure.Kind.TOO_LARGE, "the member is receiving more than " + UPLOAD_BYTES_MAX
+                        + " bytes of large requests at once: try again later, or give it a larger heap (-Xmx)");
+            } else if (isLast) {
+                try {
+                    start(call.getWrite());
+                } catch (InvalidProtocolBufferException e) {
+                    reject(Failure.Kind.FAILED, "the request is malformed: " + e.getMessage());
+                }
+            }
+        }
+
+        private void reject(Failure.Kind kind, String why) {
+            dropUpload();
+            started = true;
+            response = new SqlFailure(kind, why).rolledBack().toResponse().toByteString();
+        }
+
+        private void start(boolean isWrite) throws InvalidProtocolBufferException {
+            CompletableFuture<Response> result;
+            if (isWrite) {
+                Step step = handler.write(Write.parseFrom(upload));
+                cancel = step::cancel;
+                result = step.response();
+            } else {
+                AtomicBoolean cancelled = new AtomicBoolean();
+                cancel = () -> cancelled.set(true);
+                result = handler.read(reads, Read.parseFrom(upload), cancelled::get);
+            }
+            dropUpload();
+            started = true;
+            running = true;
+            long call = number;
+            CompletableFuture<?> unused = result.thenAccept(done -> complete(call, done.toByteString()));
+        }
+
+        private void dropUpload() {
+            uploadBytes.addAndGet(-upload.size());
+            upload = ByteString.EMPTY;
+        }
+
+        private synchronized void complete(long call, ByteString done) {
+            if (call == number) {
+                running = false;
+                response = done;
+                usedNanos = System.nanoTime();
+                if (waiting != null) {
+                    deliver(waiting, done, 0);
+                    waiting = null;
+                }
+            }
+        }
+
+        private void deliver(RequestService.Responder<Answer> responder, ByteString done, int offset) {
+            int from = Math.max(0, Math.min(offset, done.size()));
+            int to = (int) Math.min(done.size(), (long) from + Math.min(PART_BYTES, link.commandBytesMax()));
+            respond(
+                    responder,
+                    CallResponse.newBuilder()
+                            .setStatus(CallResponse.Status.DONE)
+                            .setResponseBytes(done.size())
+                            .setData(done.substring(from, to)));
+        }
+
+        private void releaseWaiting() {
+            if (waiting != null) {
+                respond(waiting, CallResponse.newBuilder());
+                waiting = null;
+            }
+        }
+
+        /** {@return whether the caller can be forgotten} */
+        synchronized boolean sweep(long nowNanos) {
+            long idleNanos = nowNanos - usedNanos;
+            if (idleNanos > POLL_NANOS) {
+                releaseWaiting();
+            }
+            if (idleNanos > KEEP_LARGE_NANOS) {
+                dropUpload();
+                response = response != null && response.size() > 4_096 ? null : response;
+                if (running) {
+                    cancel.run(); // A caller that is alive asks several times a second.
+                }
+            }
+            removed = !running && idleNanos > (reads.holdsSnapshots() ? Readers.IDLE_NANOS : KEEP_NANOS);
+            if (removed) {
+                reads.close();
+            }
+            return removed;
+        }
+    }
+}

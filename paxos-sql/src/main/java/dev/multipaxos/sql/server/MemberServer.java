@@ -1,0 +1,219 @@
+package dev.multipaxos.sql.server;
+
+/**
+ * Serves the sessions of this process and the calls of other processes on one member. Writes go to the sequencer, here
+ * or on the leader. Reads run on reader connections: local ones on the caller's thread, and remote ones on a pool.
+ */
+public final class MemberServer implements Endpoint, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberServer.class);
+    private static final int READ_THREADS = 32;
+
+    /** The parts of the state machine that the server uses. */
+    public interface Database {
+        Readers readers();
+
+        /** Waits until this member has applied a batch, or the timeout has passed. */
+        void awaitBatch(long batch, Duration timeout);
+
+        /** Throws {@link IllegalStateException} on the apply thread, where a wait would stall the node. */
+        void checkMayBlock();
+    }
+
+    private final Cluster cluster;
+    private final Database database;
+    private final Sequencer sequencer;
+    private final Timeouts timeouts;
+    private final RemoteChannel.Link toLeader;
+    private final CallServer calls;
+    private final ThreadPoolExecutor pool;
+    private volatile boolean closed;
+
+    public MemberServer(Cluster cluster, Database database, Sequencer sequencer, Timeouts timeouts) {
+        this.cluster = cluster;
+        this.database = database;
+        this.sequencer = sequencer;
+        this.timeouts = timeouts;
+        toLeader = new RemoteChannel.Link(request -> cluster.link().callLeader(request, retryTimeout()));
+        pool = new ThreadPoolExecutor(READ_THREADS, READ_THREADS, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+            Thread thread = new Thread(task, "paxos-sql-read");
+            thread.setDaemon(true);
+            return thread;
+        });
+        pool.allowCoreThreadTimeOut(true);
+        calls = new CallServer(new RemoteCalls(), cluster.link());
+    }
+
+    @Override
+    public Duration retryTimeout() {
+        return cluster.link().callDeadline();
+    }
+
+    @Override
+    public Channel open(long caller) {
+        return new LocalChannel(new RemoteChannel(toLeader, caller));
+    }
+
+    private ReadServer.SharedSnapshot snapshot(Consistency consistency) {
+        Readers.Opening opening = new Readers.Opening();
+        try {
+            return new ReadServer.SharedSnapshot(
+                    opening, Futures.await(cluster.read(consistency, () -> opening.by(database.readers()))));
+        } catch (RuntimeException e) {
+            opening.close();
+            throw e;
+        }
+    }
+
+    /** Handles a call. Apply thread only. */
+    public void serve(Call call, RequestService.Responder<Answer> responder) {
+        calls.serve(call, responder);
+    }
+
+    /**
+     * Serves a client of command format 1 after the upgrade. Such a client has no request ids, but proposes the command
+     * that it gets back exactly once. It is therefore given the batch with its transaction. Apply thread only.
+     */
+    public void serve(Rehearse request, RequestService.Responder<Answer> responder) {
+        if (request.getReadOnly()) {
+            Readers.Opening opening = new Readers.Opening();
+            Readers.Reader reader = opening.by(database.readers());
+            pool.execute(() -> {
+                try (opening) {
+                    responder.respond(answer(readAll(request, new ReadServer.SharedSnapshot(opening, reader)), null));
+                }
+            });
+            return;
+        }
+        String refusal = responder.writeRefusal();
+        if (refusal != null) {
+            responder.respond(answer(new SqlFailure(Failure.Kind.DENIED, refusal).toResponse(), null));
+            return;
+        }
+        Write.Builder write = Write.newBuilder()
+                .setCaller(ThreadLocalRandom.current().nextLong())
+                .setTransaction(1)
+                .setLockTimeoutMillis(retryTimeout().toMillis());
+        Step step = new Step(write.addAllStatements(request.getStatementsList()).setEnd(Write.End.COMMIT).build(), true);
+        sequencer.submit(step, false);
+        CompletableFuture<?> unused = step.response().thenAccept(response -> {
+            if (response.getStatus() == Response.Status.OK) {
+                responder.respond(answer(response, step.batch()));
+            } else {
+                responder.redirect();
+            }
+        });
+    }
+
+    private Response readAll(Rehearse request, ReadServer.SharedSnapshot snapshot) {
+        Response.Builder all = Response.newBuilder();
+        long bytes = 0;
+        try (ReadServer reads = new ReadServer(consistency -> snapshot, retryTimeout().toMillis())) {
+            for (Statement statement : request.getStatementsList()) {
+                Read.Builder read = Read.newBuilder().setConsistency(Consistency.LOCAL.name()).setCursor(1);
+                read.setSnapshot(all.getResultsCount() == 0 ? Read.Snapshot.BEGIN : Read.Snapshot.CONTINUE);
+                Result.Builder result = all.addResultsBuilder();
+                Response page;
+                read.setStatement(statement);
+                do {
+                    page = reads.read(read.setPosition(result.getRowsCount()).build(), () -> closed);
+                    if (page.getResultsCount() == 0) {
+                        return page.hasFailure() ? page : SqlFailure.refused("the member is closing").toResponse();
+                    }
+                    bytes += page.getResults(0).getRowsList().stream().mapToLong(Row::getSerializedSize).sum();
+                    if (bytes > SqlLimits.RECEIPT_BYTES) {
+                        return SqlFailure.refused("the batch returns more than " + SqlLimits.RECEIPT_BYTES
+                                        + " bytes of rows: fetch fewer at a time, or upgrade the client")
+                                .toResponse();
+                    }
+                    result.mergeFrom(page.getResults(0));
+                    read.clearStatement();
+                } while (page.getMore());
+            }
+        }
+        return all.build();
+    }
+
+    private static Answer answer(Response response, @Nullable Batch toPropose) {
+        if (response.hasFailure()) {
+            return Answer.newBuilder().setFailure(response.getFailure()).build();
+        }
+        Rehearsed.Builder rehearsed = Rehearsed.newBuilder().addAllResults(response.getResultsList());
+        return Answer.newBuilder()
+                .setRehearsed(toPropose == null ? rehearsed : rehearsed.setCommit(Commit.newBuilder().setBatch(toPropose)))
+                .build();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        calls.close();
+        pool.shutdown();
+    }
+
+    private final class RemoteCalls implements CallServer.Handler {
+        @Override
+        public Step write(Write write) {
+            Step step = new Step(write, false);
+            sequencer.submit(step, false);
+            return step;
+        }
+
+        @Override
+        public ReadServer newReadServer() {
+            return new ReadServer(MemberServer.this::snapshot, timeouts.statement().toMillis());
+        }
+
+        @Override
+        public CompletableFuture<Response> read(ReadServer reads, Read read, BooleanSupplier cancelled) {
+            return CompletableFuture.supplyAsync(() -> reads.read(read, cancelled), pool).exceptionally(failure -> {
+                if (failure.getCause() instanceof PaxosException) { // The caller tries again, perhaps elsewhere.
+                    return Response.newBuilder().setStatus(Response.Status.LOST).build();
+                }
+                LOG.warn("cannot execute a client's query", failure);
+                return new SqlFailure(Failure.Kind.FAILED, "the member cannot execute the query: " + failure.getCause())
+                        .toResponse();
+            });
+        }
+    }
+
+    private final class LocalChannel implements Channel {
+        private final RemoteChannel remote;
+        private final ReadServer reads = new ReadServer(MemberServer.this::snapshot, Long.MAX_VALUE);
+        private volatile Runnable cancel = () -> {};
+
+        LocalChannel(RemoteChannel remote) {
+            this.remote = remote;
+        }
+
+        @Override
+        public Response write(Write write) {
+            database.checkMayBlock();
+            Response response;
+            if (cluster.link().isLeader() && !closed) {
+                Step step = new Step(write, false);
+                cancel = step::cancel;
+                sequencer.submit(step, true);
+                response = step.response().join();
+            } else {
+                cancel = remote::cancel;
+                response = remote.write(write);
+                // The caller's next read may be a local one, and should see this transaction.
+                database.awaitBatch(response.getBatch(), retryTimeout());
+            }
+            cancel = () -> {};
+            return response;
+        }
+
+        @Override
+        public Response read(Read read) {
+            AtomicBoolean cancelled = new AtomicBoolean();
+            cancel = () -> cancelled.set(true);
+            return reads.read(read, cancelled::get);
+        }
+
+        @Override
+        public void cancel() {
+            cancel.run();
+        }
+    }
+}

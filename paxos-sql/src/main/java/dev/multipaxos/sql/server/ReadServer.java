@@ -1,0 +1,199 @@
+package dev.multipaxos.sql.server;
+
+import java.util.function.Function;
+
+/**
+ * Executes the reads of one caller on reader connections, and holds its snapshot and cursors. The reads run on the
+ * calling thread.
+ */
+final class ReadServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ReadServer.class);
+    private static final int PAGE_BYTES = 256 << 10;
+    private static final int CURSORS_MAX = 256;
+    private static final Response LOST = Response.newBuilder().setStatus(Response.Status.LOST).build();
+
+    /** A snapshot, which is released when its transaction and all its cursors have ended. */
+    static final class SharedSnapshot {
+        private final Readers.Opening opening;
+        private final Readers.Reader reader;
+        private int users = 1;
+
+        SharedSnapshot(Readers.Opening opening, Readers.Reader reader) {
+            this.opening = opening;
+            this.reader = reader;
+        }
+
+        void release() {
+            if (--users == 0) {
+                opening.close();
+            }
+        }
+    }
+
+    /** A query whose next row has not been returned yet. */
+    private static final class OpenCursor {
+        final SharedSnapshot snapshot;
+        final Prepared query;
+        final Statement statement;
+        final Settings settings;
+        long position;
+
+        OpenCursor(SharedSnapshot snapshot, Prepared query, Read read) {
+            this.snapshot = snapshot;
+            this.query = query;
+            this.statement = read.getStatement();
+            this.settings = read.getSettings();
+        }
+    }
+
+    private final Function<Consistency, SharedSnapshot> snapshots;
+    private final long defaultTimeoutMillis;
+    private final Map<Long, OpenCursor> cursors = new HashMap<>();
+    private @Nullable SharedSnapshot snapshot;
+    private volatile boolean holdsSnapshots;
+
+    /**
+     * Creates a server.
+     *
+     * @param snapshots begins a snapshot, and throws {@link PaxosException} if it cannot
+     * @param defaultTimeoutMillis the longest time to produce a page, unless the statement sets another
+     */
+    ReadServer(Function<Consistency, SharedSnapshot> snapshots, long defaultTimeoutMillis) {
+        this.snapshots = snapshots;
+        this.defaultTimeoutMillis = defaultTimeoutMillis;
+    }
+
+    boolean holdsSnapshots() {
+        return holdsSnapshots;
+    }
+
+    /**
+     * Executes a read.
+     *
+     * @throws PaxosException if the read's consistency cannot be provided
+     */
+    synchronized Response read(Read read, BooleanSupplier cancelled) {
+        try {
+            read.getCloseCursorsList().forEach(this::closeCursor);
+            if (read.getEndSnapshot() || (read.hasStatement() && read.getSnapshot() == Read.Snapshot.BEGIN)) {
+                endSnapshot();
+            }
+            if (read.hasStatement()) {
+                return open(read, cancelled);
+            }
+            OpenCursor cursor = cursors.get(read.getCursor());
+            if (cursor == null || cursor.position != read.getPosition()) {
+                closeCursor(read.getCursor());
+                return read.getCursor() == 0 ? Response.getDefaultInstance() : LOST;
+            }
+            return page(read, cursor, false, cancelled);
+        } catch (SqlFailure e) {
+            closeCursor(read.getCursor());
+            return e.toResponse();
+        } finally {
+            holdsSnapshots = snapshot != null || !cursors.isEmpty();
+        }
+    }
+
+    private Response open(Read read, BooleanSupplier cancelled) {
+        Statement statement = read.getStatement();
+        if (read.getSnapshot() == Read.Snapshot.BEGIN) {
+            snapshot = snapshots.apply(Consistency.valueOf(read.getConsistency()));
+        } else if (read.getSnapshot() == Read.Snapshot.CONTINUE && snapshot == null) {
+            return LOST;
+        }
+        ParsedStatement parsed = ParsedStatement.of(statement.getSql());
+        if (parsed.kind() != ParsedStatement.Kind.QUERY && !(statement.getDescribeOnly() && parsed.kind().changesRows())) {
+            throw new SqlFailure(
+                    Failure.Kind.READ_ONLY,
+                    "the statement writes, but only reads are allowed here (" + SqlText.shown(statement.getSql()) + ")");
+        } else if (cursors.size() >= CURSORS_MAX) {
+            throw new SqlFailure(
+                    Failure.Kind.TOO_LARGE,
+                    "the connection has " + CURSORS_MAX + " result sets with unread rows: close those that it does not need");
+        }
+        SharedSnapshot used = snapshot;
+        if (used == null || read.getSnapshot() == Read.Snapshot.OWN) {
+            used = snapshots.apply(Consistency.valueOf(read.getConsistency()));
+        } else {
+            used.users++;
+        }
+        OpenCursor cursor;
+        try {
+            cursor = new OpenCursor(used, new Prepared(used.reader.connection(), parsed.text()), read);
+        } catch (SQLException e) {
+            boolean ended = used.reader.connection().isEnded();
+            used.release();
+            return ended ? LOST : SqlFailure.of(e, statement.getSql()).toResponse();
+        }
+        closeCursor(read.getCursor());
+        cursors.put(read.getCursor(), cursor);
+        return page(read, cursor, true, cancelled);
+    }
+
+    private Response page(Read read, OpenCursor cursor, boolean isFirst, BooleanSupplier cancelled) {
+        Statement statement = cursor.statement;
+        ReadingConnection connection = cursor.snapshot.reader.connection();
+        long timeoutMillis = statement.getTimeoutMillis() > 0 ? statement.getTimeoutMillis() : defaultTimeoutMillis;
+        long startNanos = System.nanoTime();
+        BooleanSupplier timedOut = () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > timeoutMillis;
+        connection.useFor(cursor.settings, () -> cancelled.getAsBoolean() || timedOut.getAsBoolean());
+        HeapBudget heap = new HeapBudget();
+        try {
+            heap.limitValues(connection);
+            Result.Builder page = isFirst ? cursor.query.check(statement).toBuilder() : Result.newBuilder();
+            boolean more = !isFirst || (!statement.getDescribeOnly() && cursor.query.start(statement.getArgumentsList()));
+            int rowsMax = read.getFetchSize() > 0 ? read.getFetchSize() : Integer.MAX_VALUE;
+            for (long bytes = 0; more && bytes < PAGE_BYTES && page.getRowsCount() < rowsMax; more = cursor.query.next()) {
+                if (!statement.getDiscardRows()) {
+                    Row row = cursor.query.row(heap);
+                    bytes += row.getSerializedSize() + 8L * row.getCellsCount();
+                    page.addRows(row);
+                }
+            }
+            cursor.position += page.getRowsCount();
+            if (!more) {
+                closeCursor(read.getCursor());
+            }
+            return Response.newBuilder().addResults(page).setMore(more).build();
+        } catch (SQLException e) {
+            if (connection.isEnded()) {
+                closeCursor(read.getCursor());
+                return LOST;
+            } else if (cancelled.getAsBoolean()) {
+                throw SqlFailure.cancelled(statement.getSql());
+            } else if (timedOut.getAsBoolean()) {
+                throw SqlFailure.timedOut(statement.getSql(), timeoutMillis);
+            }
+            throw Connections.isTooBig(e)
+                    ? new SqlFailure(Failure.Kind.TOO_LARGE, heap.valueTooLarge())
+                    : SqlFailure.of(e, statement.getSql());
+        }
+    }
+
+    private void closeCursor(long id) {
+        OpenCursor cursor = cursors.remove(id);
+        if (cursor != null) {
+            try {
+                cursor.query.close();
+            } catch (SQLException e) {
+                LOG.debug("cannot close a query", e);
+            }
+            cursor.snapshot.release();
+        }
+    }
+
+    private void endSnapshot() {
+        if (snapshot != null) {
+            snapshot.release();
+            snapshot = null;
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        List.copyOf(cursors.keySet()).forEach(this::closeCursor);
+        endSnapshot();
+        holdsSnapshots = false;
+    }
+}

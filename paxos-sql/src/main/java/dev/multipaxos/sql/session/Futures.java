@@ -1,0 +1,18 @@
+package dev.multipaxos.sql.session;
+
+/** Waits for the futures of a node or client. */
+public final class Futures {
+    private Futures() {}
+
+    /** Waits for a future, which completes by its call's deadline, and throws its failure unwrapped. */
+    public static <T extends @Nullable Object> T await(CompletableFuture<T> answer) {
+        try {
+            return answer.join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof RuntimeException cause) {
+                throw cause;
+            }
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package dev.multipaxos.sql.session;
+
+/**
+ * The client side of a transaction that runs on the leader. If the leader loses the transaction, for example in a
+ * failover, this class replays it from its {@link History}. The transaction's number stays the same, so it commits at
+ * most once.
+ */
+final class LeaderTransaction {
+    private final Endpoint.Channel channel;
+    private final Write first;
+    private final History history;
+    private final Duration retryTimeout;
+    private int steps; // the number of steps that the current leader has executed
+    private boolean open = true;
+
+    /**
+     * Creates a transaction, which begins with its first step.
+     *
+     * @param first the settings, lock timeout and migration of the first step
+     * @param history the reads that the transaction has already made on a snapshot
+     */
+    LeaderTransaction(Sessions.Caller caller, Write.Builder first, History history, Duration retryTimeout) {
+        this.channel = caller.channel;
+        this.first = first.setCaller(caller.id).setTransaction(++caller.lastTransaction).build();
+        this.history = history;
+        this.retryTimeout = retryTimeout;
+    }
+
+    /** {@return whether the transaction has neither ended nor been rolled back} */
+    boolean isOpen() {
+        return open;
+    }
+
+    /**
+     * Executes a step.
+     *
+     * @return the result of each statement
+     * @throws SqlFailure if a statement or the commit fails
+     * @throws PaxosException if the cluster does not respond; the transaction is over then
+     */
+    List<Result> step(List<Statement> statements, Write.End end) {
+        open = false;
+        Response response = send(statements, end);
+        open = end == Write.End.NONE && !response.getFailure().getRolledBack();
+        if (open) {
+            steps++;
+            for (int i = 0; i < response.getResultsCount(); i++) {
+                history.add(statements.get(i), response.getResults(i));
+            }
+            if (response.hasFailure()) {
+                history.add(statements.get(response.getResultsCount()), response.getFailure());
+            }
+        }
+        if (response.hasFailure()) {
+            throw new SqlFailure(response.getFailure(), response.getResultsList());
+        }
+        return response.getResultsList();
+    }
+
+    private Response send(List<Statement> statements, Write.End end) {
+        boolean commits = end == Write.End.COMMIT || end == Write.End.AUTO_COMMIT;
+        boolean uncertain = false; // whether an earlier attempt may have committed, or may still commit
+        RetryTimer timer = new RetryTimer(retryTimeout);
+        do {
+            Write write;
+            if (steps > 0) {
+                write = next().addAllStatements(statements).setEnd(end).build();
+            } else if (history.isComplete()) {
+                write = first.toBuilder()
+                        .addAllStatements(history.replay())
+                        .addAllStatements(statements)
+                        .setEnd(end)
+                        .build();
+            } else if (uncertain) {
+                write = next().setEnd(Write.End.RESOLVE).build();
+            } else {
+                throw History.lost();
+            }
+            Response response;
+            try {
+                response = channel.write(write);
+            } catch (PaxosException e) {
+                throw unanswered(commits && (uncertain || e.mayHaveBeenApplied()), e);
+            }
+            if (response.getStatus() == Response.Status.OK) {
+                if (uncertain && response.getBatch() == 0) { // Only a receipt settles the outcome.
+                    throw unanswered(true, new PaxosException.Unavailable(response.getFailure().getMessage()));
+                }
+                if (response.getFailure().getKind() == Failure.Kind.DISK_FULL) {
+                    throw new PaxosException.DiskFull(response.getFailure().getMessage());
+                }
+                return response;
+            }
+            uncertain |= commits && response.getStatus() != Response.Status.LOST;
+            steps = 0;
+        } while (timer.awaitRetry());
+        throw unanswered(
+                uncertain,
+                new PaxosException.Unavailable("no leader has completed the transaction within "
+                        + retryTimeout.toMillis() + " ms. Check that a majority of the members is running"));
+    }
+
+    private static PaxosException unanswered(boolean mayHaveCommitted, PaxosException cause) {
+        if (mayHaveCommitted == cause.mayHaveBeenApplied()) {
+            return cause;
+        }
+        return mayHaveCommitted
+                ? new PaxosException.OutcomeUnknown("the transaction may or may not have committed: " + cause.getMessage())
+                : new PaxosException.Unavailable("the transaction had no effect: " + cause.getMessage());
+    }
+
+    private Write.Builder next() {
+        return Write.newBuilder()
+                .setCaller(first.getCaller())
+                .setTransaction(first.getTransaction())
+                .setStep(steps);
+    }
+
+    /** Rolls back. If the leader cannot be reached, it releases the lock at the idle timeout. */
+    void abandon() {
+        if (open && steps > 0) {
+            open = false;
+            try {
+                channel.write(next().setEnd(Write.End.ABANDON).build());
+            } catch (PaxosException e) {
+                LoggerFactory.getLogger(LeaderTransaction.class).debug("cannot release the write lock", e);
+            }
+        }
+        open = false;
+    }
+}

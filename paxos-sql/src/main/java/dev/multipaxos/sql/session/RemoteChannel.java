@@ -1,0 +1,121 @@
+package dev.multipaxos.sql.session;
+
+import java.util.function.Function;
+
+/** Sends a caller's requests to another process, in parts that fit into a frame, and polls for the responses. */
+public final class RemoteChannel implements Endpoint.Channel {
+    private static final int PART_BYTES = 256 << 10;
+    private static final Response LOST = Response.newBuilder().setStatus(Response.Status.LOST).build();
+    private static final Response UNKNOWN = Response.newBuilder().setStatus(Response.Status.UNKNOWN).build();
+
+    /** The connection to the leader, which all callers of a process share. */
+    public static final class Link {
+        private final Function<Request, CompletableFuture<Answer>> send;
+        private volatile long server; // the id of the member that has responded last; 0 before the first response
+        private volatile int partBytes = PART_BYTES;
+
+        /**
+         * Creates a link.
+         *
+         * @param send delivers a request at least once. It fails with {@link IllegalArgumentException} or {@link
+         *     PaxosException.NotExecuted} if the request is too large
+         */
+        public Link(Function<Request, CompletableFuture<Answer>> send) {
+            this.send = send;
+        }
+    }
+
+    private final Link link;
+    private final long caller;
+    private volatile long number;
+
+    public RemoteChannel(Link link, long caller) {
+        this.link = link;
+        this.caller = caller;
+    }
+
+    @Override
+    public Response write(Write write) {
+        return call(Call.newBuilder().setWrite(true), write.toByteString());
+    }
+
+    @Override
+    public Response read(Read read) {
+        // Cursors and snapshots stay on the member that opened them, and writes move the connection to the leader.
+        boolean anyMember = !read.hasStatement() || read.getConsistency().equals(Consistency.LOCAL.name());
+        return call(Call.newBuilder().setAnyMember(anyMember), read.toByteString());
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // One thread at a time makes calls.
+    private Response call(Call.Builder call, ByteString request) {
+        if (request.size() > SqlLimits.REQUEST_BYTES) {
+            return new SqlFailure(
+                            Failure.Kind.TOO_LARGE,
+                            "the statements and their arguments have " + request.size() + " bytes, but one request may"
+                                    + " have at most " + SqlLimits.REQUEST_BYTES + ": use smaller values or batches")
+                    .rolledBack()
+                    .toResponse();
+        }
+        call.setCaller(caller).setNumber(++number).setServer(link.server).setRequestBytes(request.size());
+        ByteString response = ByteString.EMPTY;
+        int sent = 0;
+        while (true) {
+            int to = Math.min(request.size(), sent + link.partBytes);
+            call.setRequestOffset(sent).setData(request.substring(sent, to)).setResponseOffset(response.size());
+            boolean mayExecute = call.getWrite() && call.getServer() != 0 && to == request.size();
+            CallResponse part;
+            try {
+                part = Futures.await(link.send.apply(Request.newBuilder().setCall(call).build())).getCall();
+            } catch (IllegalArgumentException | PaxosException.NotExecuted e) {
+                if (to - sent < 2) {
+                    throw e;
+                }
+                link.partBytes = (to - sent) / 2;
+                continue;
+            } catch (PaxosException e) {
+                throw failed(e, mayExecute, sent == request.size());
+            }
+            link.server = part.getServer();
+            if (part.getStatus() == CallResponse.Status.PENDING) {
+                sent = to;
+            } else if (part.getStatus() == CallResponse.Status.DONE) {
+                sent = request.size();
+                response = response.concat(part.getData());
+                if (response.size() >= part.getResponseBytes()) {
+                    return decoded(response);
+                }
+            } else if (call.getServer() == 0) {
+                call.setServer(part.getServer());
+            } else {
+                return mayExecute ? UNKNOWN : LOST;
+            }
+        }
+    }
+
+    private static PaxosException failed(PaxosException e, boolean mayExecute, boolean wasReceived) {
+        if (e instanceof PaxosException.QueryFailed && String.valueOf(e.getMessage()).contains("later version")) {
+            throw SqlFailure.notUpgraded().rolledBack();
+        } else if (!mayExecute || e.mayHaveBeenApplied() || (e instanceof PaxosException.QueryFailed && !wasReceived)) {
+            return e;
+        }
+        return e instanceof PaxosException.NodeStopped
+                ? new PaxosException.NodeStopped(String.valueOf(e.getMessage()), e.getCause(), true)
+                : new PaxosException.OutcomeUnknown("the leader has not responded to the transaction: " + e.getMessage());
+    }
+
+    private static Response decoded(ByteString response) {
+        try {
+            return Response.parseFrom(response);
+        } catch (InvalidProtocolBufferException e) {
+            throw new PaxosException.OutcomeUnknown("the member's response is malformed: " + e.getMessage());
+        }
+    }
+
+    @Override
+    public void cancel() {
+        Call.Builder cancel = Call.newBuilder().setCaller(caller).setNumber(number).setServer(link.server);
+        // If this request is lost, the statement runs until its timeout.
+        CompletableFuture<?> unused =
+                link.send.apply(Request.newBuilder().setCall(cancel.setCancel(true).setAnyMember(true)).build());
+    }
+}

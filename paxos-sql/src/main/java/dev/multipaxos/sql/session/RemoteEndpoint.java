@@ -1,0 +1,26 @@
+package dev.multipaxos.sql.session;
+
+import dev.multipaxos.transport.netty.PaxosClient;
+
+/** The endpoint of a process that is not a member. */
+public final class RemoteEndpoint implements Endpoint {
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(10);
+
+    private final RemoteChannel.Link link;
+
+    /** Creates an endpoint. The caller closes the client. */
+    public RemoteEndpoint(PaxosClient<Request, Answer> client) {
+        // The member waits for the consistency that a read needs, so the call itself needs none.
+        link = new RemoteChannel.Link(request -> client.read(Consistency.LOCAL, request));
+    }
+
+    @Override
+    public Channel open(long caller) {
+        return new RemoteChannel(link, caller);
+    }
+
+    @Override
+    public Duration retryTimeout() {
+        return RETRY_TIMEOUT;
+    }
+}

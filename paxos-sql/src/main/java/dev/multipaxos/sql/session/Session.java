@@ -1,0 +1,452 @@
+package dev.multipaxos.sql.session;
+
+import dev.multipaxos.sql.text.ParsedStatement.Kind;
+
+/**
+ * The state of one logical connection: its settings and its current transaction. A session routes each statement to a
+ * snapshot or to the leader, and interprets BEGIN, COMMIT, ROLLBACK and the pragmas that change its settings.
+ *
+ * <p>One thread at a time may use a session and its cursors, except for {@link #cancel}. Methods block, and throw
+ * {@link SqlFailure} if a statement fails and {@link PaxosException} if the cluster does not respond.
+ *
+ * <p>If auto-commit is off and a failure rolls the transaction back, further statements and {@link #commit} fail until
+ * the transaction is ended. A caller that ignores the failure thus cannot commit half of its work.
+ */
+public final class Session implements AutoCloseable {
+    private final Sessions.Caller caller;
+    private final Duration retryTimeout;
+    private final Runnable onClose;
+    private final SnapshotReads reads;
+
+    private Settings settings = Settings.getDefaultInstance();
+    private Consistency consistency = Consistency.LINEARIZABLE;
+    private long lockTimeoutMillis;
+    private boolean autoCommit = true;
+    private boolean readOnly;
+    private boolean deferred;
+    private volatile boolean closed;
+    private @Nullable Transaction transaction;
+
+    /** An open transaction. */
+    private static final class Transaction {
+        final History history = new History();
+        final List<String> savepoints = new ArrayList<>();
+        final boolean readsSnapshot; // until its first write
+        final Settings settings;
+        boolean endsWithSavepoint;
+        boolean used;
+
+        @Nullable
+        LeaderTransaction onLeader;
+
+        @Nullable
+        String failure; // why the transaction was rolled back
+
+        Transaction(boolean readsSnapshot, Settings settings) {
+            this.readsSnapshot = readsSnapshot;
+            this.settings = settings;
+        }
+    }
+
+    Session(Sessions.Caller caller, Duration retryTimeout, Runnable onClose) {
+        this.caller = caller;
+        this.retryTimeout = retryTimeout;
+        this.onClose = onClose;
+        this.reads = new SnapshotReads(caller, retryTimeout);
+    }
+
+    /** Sets whether each statement outside BEGIN and COMMIT is a transaction. Switching it on commits. */
+    public void setAutoCommit(boolean on) {
+        boolean commits = on && !autoCommit;
+        autoCommit = on;
+        if (commits && transaction != null && transaction.failure != null) {
+            rollback(); // The failure has been reported, and pools switch auto-commit on when they reset a connection.
+        } else if (commits) {
+            commit();
+        }
+    }
+
+    public boolean isAutoCommit() {
+        return autoCommit;
+    }
+
+    /** Sets whether writes are refused. Read-only transactions that begin from now on run on a snapshot. */
+    public void setReadOnly(boolean on) {
+        readOnly = on;
+    }
+
+    public boolean isReadOnly() {
+        return readOnly;
+    }
+
+    /** Sets whether a transaction takes the write lock at its first write, rather than at its first statement. */
+    public void setDeferred(boolean on) {
+        deferred = on;
+    }
+
+    /** Sets the consistency of snapshots. The default is linearizable. */
+    public void setConsistency(Consistency consistency) {
+        this.consistency = consistency;
+    }
+
+    /** Sets the longest wait for the write lock; zero selects the leader's default. */
+    public void setLockTimeout(Duration timeout) {
+        lockTimeoutMillis = timeout.toMillis();
+    }
+
+    /** Sets whether foreign keys are enforced in the transactions that begin from now on. The default is true. */
+    public void setForeignKeys(boolean on) {
+        settings = settings.toBuilder().setForeignKeysOff(!on).build();
+    }
+
+    public boolean isInTransaction() {
+        return transaction != null;
+    }
+
+    /**
+     * Executes one statement.
+     *
+     * @param fetchSize the most rows of a page; 0 for as many as fit
+     */
+    public Cursor execute(Statement statement, int fetchSize) {
+        ParsedStatement parsed = parse(statement);
+        if (statement.getDescribeOnly()) {
+            return Cursor.of(describe(statement, parsed));
+        }
+        switch (parsed.kind()) {
+            case BEGIN -> begin(parsed);
+            case COMMIT -> commit();
+            case ROLLBACK -> rollback();
+            case SAVEPOINT, RELEASE, ROLLBACK_TO -> savepoint(statement, parsed);
+            case SETTING -> {
+                return Cursor.of(setting(statement, parsed));
+            }
+            case QUERY -> {
+                return query(statement, fetchSize);
+            }
+            default -> {
+                return Cursor.of(onLeader(List.of(statement)).get(0));
+            }
+        }
+        return Cursor.of(Result.getDefaultInstance());
+    }
+
+    /** Executes a statement on the leader as part of the transaction. BEGIN, COMMIT and ROLLBACK are refused. */
+    public Result executeInTransaction(Statement statement) {
+        parse(statement);
+        return onLeader(List.of(statement)).get(0);
+    }
+
+    /** Runs a query on a snapshot of its own, outside any transaction. Other statements are refused. */
+    public Cursor read(Statement query) {
+        ParsedStatement parsed = parse(query);
+        return parsed.kind() == Kind.SETTING && parsed.value().isEmpty()
+                ? Cursor.of(setting(query, parsed))
+                : reads.query(read(query, 0));
+    }
+
+    /**
+     * Executes statements in order, until one fails. Consecutive writes share a round trip and, in auto-commit mode, a
+     * commit. If a statement fails, {@link SqlFailure#completed} has the results of the statements before it, and their
+     * changes remain unless the transaction was rolled back.
+     */
+    public List<Result> executeAll(List<Statement> statements) {
+        List<Result> results = new ArrayList<>();
+        try {
+            for (int from = 0; from < statements.size(); from = results.size()) {
+                int to = endOfWrites(statements, from);
+                if (to == from) {
+                    results.add(execute(statements.get(from), 0).toResult());
+                } else {
+                    results.addAll(onLeader(statements.subList(from, to)));
+                }
+            }
+        } catch (SqlFailure e) {
+            if (!e.failure().getRolledBack()) {
+                results.addAll(e.completed());
+            }
+            throw new SqlFailure(e.failure(), results);
+        }
+        return results;
+    }
+
+    /** {@return the end of the run of writes that starts at an index and fits into a request of moderate size} */
+    private int endOfWrites(List<Statement> statements, int from) {
+        int to = from;
+        for (long bytes = 0; to < statements.size() && bytes < 400_000; to++) {
+            try {
+                if (!parse(statements.get(to)).kind().writes()) {
+                    break;
+                }
+            } catch (SqlFailure e) {
+                break; // The statement fails again when its turn comes.
+            }
+            bytes += statements.get(to).getSerializedSize();
+        }
+        return to;
+    }
+
+    /**
+     * Executes statements as one transaction of their own, in one round trip.
+     *
+     * @param migration the migration that the transaction records; null if it is none
+     */
+    public List<Result> executeAtomically(List<Statement> statements, @Nullable Migrate migration) {
+        checkOpen();
+        Write.Builder first = firstStep(settings);
+        if (migration != null) {
+            first.setMigration(migration);
+        }
+        return new LeaderTransaction(caller, first, new History(), retryTimeout).step(statements, Write.End.COMMIT);
+    }
+
+    private ParsedStatement parse(Statement statement) {
+        checkOpen();
+        ParsedStatement parsed = ParsedStatement.of(statement.getSql());
+        if (readOnly && parsed.kind().writes() && !statement.getDescribeOnly()) {
+            throw new SqlFailure(
+                    Failure.Kind.READ_ONLY,
+                    "the statement writes, but only reads are allowed here (" + SqlText.shown(parsed.text()) + ")");
+        }
+        return parsed;
+    }
+
+    private void checkOpen() {
+        if (closed) {
+            throw new IllegalStateException("the session is closed");
+        }
+    }
+
+    private Result describe(Statement statement, ParsedStatement parsed) {
+        if (parsed.kind() != Kind.QUERY && !parsed.kind().changesRows()) {
+            return Result.getDefaultInstance();
+        }
+        return transaction != null && transaction.onLeader != null // It may have changed the schema.
+                ? onLeader(List.of(statement)).get(0)
+                : reads.query(read(statement, 0)).head();
+    }
+
+    private Read.Builder read(Statement statement, int fetchSize) {
+        return Read.newBuilder()
+                .setConsistency(consistency.name())
+                .setSettings(settings)
+                .setStatement(statement)
+                .setFetchSize(fetchSize);
+    }
+
+    private Cursor query(Statement statement, int fetchSize) {
+        Transaction current = current();
+        if (current == null) {
+            return reads.query(read(statement, fetchSize));
+        } else if (!current.readsSnapshot || current.onLeader != null) {
+            return Cursor.of(onLeader(List.of(statement)).get(0));
+        }
+        current.used = true;
+        try {
+            Cursor cursor = reads.query(read(statement, readOnly ? fetchSize : 0), current.history);
+            if (readOnly && cursor.hasMorePages()) {
+                current.history.discard();
+                return cursor;
+            }
+            Result result = cursor.toResult();
+            current.history.add(statement, result);
+            return Cursor.of(result);
+        } catch (SqlFailure e) {
+            current.failure = e.failure().getRolledBack() ? e.getMessage() : null;
+            throw e;
+        }
+    }
+
+    /** {@return the transaction that the next statement belongs to; null in auto-commit mode} */
+    private @Nullable Transaction current() {
+        if (transaction == null && !autoCommit) {
+            transaction = new Transaction(readOnly || deferred, settings);
+        }
+        if (transaction != null && transaction.failure != null) {
+            throw cannotContinue(transaction.failure);
+        }
+        return transaction;
+    }
+
+    private static SqlFailure cannotContinue(String why) {
+        return new SqlFailure(
+                        Failure.Kind.FAILED,
+                        "the transaction cannot continue or commit, because an earlier statement failed and rolled it"
+                                + " back: " + why)
+                .rolledBack();
+    }
+
+    private Write.Builder firstStep(Settings atStart) {
+        return Write.newBuilder().setSettings(atStart).setLockTimeoutMillis(lockTimeoutMillis);
+    }
+
+    private List<Result> onLeader(List<Statement> statements) {
+        Transaction current = current();
+        if (current == null) {
+            return noted(
+                    statements,
+                    new LeaderTransaction(caller, firstStep(settings), new History(), retryTimeout)
+                            .step(statements, Write.End.AUTO_COMMIT));
+        }
+        LeaderTransaction onLeader = current.onLeader;
+        if (onLeader == null) {
+            reads.endSnapshot();
+            onLeader = new LeaderTransaction(
+                    caller, firstStep(current.used ? current.settings : settings), current.history, retryTimeout);
+            current.onLeader = onLeader;
+            current.used = true;
+        }
+        try {
+            return noted(statements, onLeader.step(statements, Write.End.NONE));
+        } catch (SqlFailure | PaxosException e) {
+            current.failure = onLeader.isOpen() ? null : e.getMessage();
+            throw e;
+        }
+    }
+
+    /** Keeps the values of last_insert_rowid() and changes() for later transactions. */
+    private List<Result> noted(List<Statement> statements, List<Result> results) {
+        for (int i = 0; i < results.size(); i++) {
+            Result result = results.get(i);
+            if (result.hasLastRowid()) {
+                settings = settings.toBuilder().setLastRowid(result.getLastRowid()).build();
+            }
+            if (result.getChanged() != settings.getChanges()
+                    && ParsedStatement.of(statements.get(i).getSql()).kind().changesRows()) {
+                settings = settings.toBuilder().setChanges(result.getChanged()).build();
+            }
+        }
+        return results;
+    }
+
+    private Result setting(Statement statement, ParsedStatement pragma) {
+        boolean sets = !pragma.value().isEmpty();
+        boolean isForeignKeys = pragma.name().equals(Pragmas.FOREIGN_KEYS);
+        boolean inUse = transaction != null && transaction.used;
+        boolean defers = pragma.name().equals(Pragmas.DEFER_FOREIGN_KEYS) && (transaction != null || !autoCommit);
+        Result result = Result.getDefaultInstance();
+        if (!readOnly && !isForeignKeys && (inUse || defers)) {
+            result = onLeader(List.of(statement)).get(0);
+        } else if (!sets) {
+            return Result.newBuilder()
+                    .addColumns(pragma.name())
+                    .addDeclaredTypes("")
+                    .addTables("")
+                    .addRows(Row.newBuilder().addCells(Cells.of(Pragmas.isOn(settings, pragma.name()) ? 1 : 0)))
+                    .build();
+        }
+        if (sets && !(isForeignKeys && inUse)) { // SQLite, too, ignores foreign_keys inside a transaction.
+            settings = Pragmas.changed(settings, pragma);
+        }
+        return result;
+    }
+
+    private void begin(ParsedStatement begin) {
+        if (transaction != null) {
+            throw new SqlFailure(Failure.Kind.FAILED, "cannot start a transaction within a transaction");
+        }
+        boolean locks = begin.name().equals("immediate") || begin.name().equals("exclusive");
+        transaction = new Transaction(readOnly || begin.name().equals("deferred") || (deferred && !locks), settings);
+        if (locks && !readOnly) {
+            try {
+                onLeader(List.of());
+            } catch (SqlFailure | PaxosException e) {
+                transaction = null;
+                throw e;
+            }
+        }
+    }
+
+    private void savepoint(Statement statement, ParsedStatement parsed) {
+        Transaction current = current();
+        if (current == null && parsed.kind() == Kind.SAVEPOINT) {
+            current = new Transaction(readOnly || deferred, settings);
+            current.endsWithSavepoint = true;
+            transaction = current;
+        }
+        int index = current == null ? -1 : current.savepoints.lastIndexOf(parsed.name());
+        if (current == null || (index < 0 && parsed.kind() != Kind.SAVEPOINT)) {
+            throw new SqlFailure(Failure.Kind.FAILED, "no such savepoint: " + parsed.name());
+        }
+        if (!readOnly || current.onLeader != null) {
+            onLeader(List.of(statement));
+        }
+        if (parsed.kind() == Kind.SAVEPOINT) {
+            current.savepoints.add(parsed.name());
+            return;
+        }
+        current.savepoints
+                .subList(parsed.kind() == Kind.RELEASE ? index : index + 1, current.savepoints.size())
+                .clear();
+        if (current.endsWithSavepoint && current.savepoints.isEmpty()) {
+            commit();
+        }
+    }
+
+    /** Commits the transaction, if there is one. The transaction is over afterwards, even if this method throws. */
+    public void commit() {
+        Transaction ending = end();
+        if (ending != null && ending.failure != null) {
+            throw cannotContinue(ending.failure);
+        } else if (ending != null && ending.onLeader != null) {
+            ending.onLeader.step(List.of(), Write.End.COMMIT);
+        }
+    }
+
+    /** Rolls the transaction back, if there is one. This never fails. */
+    public void rollback() {
+        Transaction ending = end();
+        if (ending != null && ending.onLeader != null) {
+            ending.onLeader.abandon();
+        }
+    }
+
+    /**
+     * Rolls the transaction back, and waits until the state that it has read is known to be committed.
+     *
+     * @throws SqlFailure of the kind {@code CONFLICT} if the results that the transaction has seen are not valid
+     */
+    public void rollbackAndConfirmReads() {
+        Transaction ending = end();
+        if (ending != null && ending.onLeader != null && ending.onLeader.isOpen()) {
+            try {
+                ending.onLeader.step(List.of(), Write.End.ROLLBACK);
+            } catch (SqlFailure e) {
+                if (e.kind() != Failure.Kind.IDLE) { // Only a transaction that started on committed state can stay idle.
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private @Nullable Transaction end() {
+        Transaction ending = transaction;
+        transaction = null;
+        reads.endSnapshot();
+        return ending;
+    }
+
+    /** Checks that the cluster responds, outside any transaction. */
+    public void ping() {
+        checkOpen();
+        reads.query(read(Statement.newBuilder().setSql("SELECT 1").setQuery(true).build(), 0)).close();
+    }
+
+    /** Cancels the statement that is running or waiting for the lock, if any. Any thread may call this. */
+    public void cancel() {
+        if (!closed) {
+            caller.channel.cancel();
+        }
+    }
+
+    /** Rolls back, and closes all cursors. */
+    @Override
+    public void close() {
+        if (!closed) {
+            closed = true;
+            rollback();
+            reads.close();
+            onClose.run();
+        }
+    }
+}

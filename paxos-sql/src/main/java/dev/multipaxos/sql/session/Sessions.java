@@ -1,0 +1,35 @@
+package dev.multipaxos.sql.session;
+
+/**
+ * Opens sessions on an endpoint. Thread-safe. The database stores one receipt for each caller id, so the id of a closed
+ * session is used again.
+ */
+public final class Sessions {
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    /** A caller id with its channel and counters. One session at a time owns it. */
+    static final class Caller {
+        final long id = RANDOM.nextLong() | 1;
+        final Endpoint.Channel channel;
+        long lastTransaction;
+        long lastCursor;
+
+        Caller(Endpoint endpoint) {
+            channel = endpoint.open(id);
+        }
+    }
+
+    private final Endpoint endpoint;
+    private final Deque<Caller> idle = new ConcurrentLinkedDeque<>();
+
+    public Sessions(Endpoint endpoint) {
+        this.endpoint = endpoint;
+    }
+
+    /** {@return a new session in auto-commit mode} This method does not contact the cluster. */
+    public Session open() {
+        Caller pooled = idle.pollFirst();
+        Caller caller = pooled != null ? pooled : new Caller(endpoint);
+        return new Session(caller, endpoint.retryTimeout(), () -> idle.addFirst(caller));
+    }
+}

@@ -1,0 +1,151 @@
+package dev.multipaxos.sql.session;
+
+/** The client side of a session's reads, which run on snapshots and take no lock. */
+final class SnapshotReads {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotReads.class);
+
+    private final Sessions.Caller caller;
+    private final Duration retryTimeout;
+    private final Set<Long> cursors = new HashSet<>(); // open on the server
+    private boolean hasSnapshot;
+
+    SnapshotReads(Sessions.Caller caller, Duration retryTimeout) {
+        this.caller = caller;
+        this.retryTimeout = retryTimeout;
+    }
+
+    /** Runs a query on a snapshot of its own. */
+    Cursor query(Read.Builder read) {
+        RetryTimer timer = new RetryTimer(retryTimeout);
+        do {
+            Response response = send(read);
+            if (response.getStatus() == Response.Status.OK) {
+                return cursor(read, response);
+            }
+        } while (timer.awaitRetry());
+        throw unavailable();
+    }
+
+    /**
+     * Runs a query on the transaction's snapshot. If that is lost, a new one takes its place, provided that the earlier
+     * queries have the same results on it.
+     */
+    Cursor query(Read.Builder read, History history) {
+        RetryTimer timer = new RetryTimer(retryTimeout);
+        do {
+            if (hasSnapshot || replay(read.build(), history)) {
+                Response response = sendInSnapshot(read);
+                if (hasSnapshot) {
+                    return cursor(read, response);
+                }
+            }
+        } while (timer.awaitRetry());
+        throw unavailable();
+    }
+
+    /** {@return false if the new snapshot was lost too} */
+    private boolean replay(Read next, History history) {
+        if (!history.isComplete()) {
+            throw History.lost();
+        }
+        for (Statement statement : history.replay()) {
+            Read.Builder read = next.toBuilder().setStatement(statement).setFetchSize(0);
+            Response response = sendInSnapshot(read);
+            if (!hasSnapshot) {
+                return false;
+            } else if (response.hasFailure()
+                    || !History.digest(cursor(read, response).toResult()).equals(statement.getSeen())) {
+                throw History.conflict(statement);
+            }
+        }
+        return true;
+    }
+
+    private Response sendInSnapshot(Read.Builder read) {
+        Response response = send(read.setSnapshot(hasSnapshot ? Read.Snapshot.CONTINUE : Read.Snapshot.BEGIN));
+        hasSnapshot = response.getStatus() == Response.Status.OK;
+        return response;
+    }
+
+    private Response send(Read.Builder read) {
+        return caller.channel.read(read.setCursor(++caller.lastCursor).build());
+    }
+
+    private PaxosException unavailable() {
+        return new PaxosException.Unavailable("no member has completed the query within " + retryTimeout.toMillis()
+                + " ms. Check that a majority of the members is running");
+    }
+
+    private Cursor cursor(Read.Builder read, Response first) {
+        if (first.hasFailure()) {
+            throw new SqlFailure(first.getFailure(), List.of());
+        } else if (!first.getMore()) {
+            return Cursor.of(first.getResults(0));
+        }
+        long id = read.getCursor();
+        cursors.add(id);
+        return new Cursor(
+                first.getResults(0),
+                new Cursor.Pages() {
+                    @Override
+                    public Response fetch(long position, int fetchSize) {
+                        return SnapshotReads.this.fetch(id, position, fetchSize);
+                    }
+
+                    @Override
+                    public void close() {
+                        if (cursors.remove(id)) {
+                            release(Read.newBuilder().addCloseCursors(id));
+                        }
+                    }
+                },
+                read.getFetchSize());
+    }
+
+    private Response fetch(long id, long position, int fetchSize) {
+        if (!cursors.contains(id)) {
+            throw new SqlFailure(Failure.Kind.FAILED, "the query has failed, or its connection is closed");
+        }
+        Response response = caller.channel.read(Read.newBuilder()
+                .setCursor(id)
+                .setPosition(position)
+                .setFetchSize(fetchSize)
+                .build());
+        if (!response.getMore()) {
+            cursors.remove(id);
+        }
+        if (response.getStatus() != Response.Status.OK) {
+            throw new SqlFailure(
+                    Failure.Kind.CONFLICT,
+                    "the remaining rows are lost, because the member that ran the query has failed or is no longer the"
+                            + " leader, or because no row was fetched for ten minutes. Run the query again");
+        } else if (response.hasFailure()) {
+            throw new SqlFailure(response.getFailure(), List.of());
+        }
+        return response;
+    }
+
+    /** Ends the transaction's snapshot. Its open cursors remain usable. */
+    void endSnapshot() {
+        if (hasSnapshot) {
+            hasSnapshot = false;
+            release(Read.newBuilder().setEndSnapshot(true));
+        }
+    }
+
+    void close() {
+        if (!cursors.isEmpty()) {
+            release(Read.newBuilder().addAllCloseCursors(cursors));
+            cursors.clear();
+        }
+        endSnapshot();
+    }
+
+    private void release(Read.Builder read) {
+        try {
+            caller.channel.read(read.build());
+        } catch (PaxosException e) {
+            LOG.debug("cannot release a snapshot; the member releases it when it has been idle", e);
+        }
+    }
+}

@@ -1,0 +1,156 @@
+package dev.multipaxos.sql.sqlite;
+
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
+
+/** Opens connections to a database file and classifies SQLite's errors. */
+public final class Connections {
+    private static final int CACHE_KIB = 32 << 10;
+    private static final int MESSAGE_CHARS = 2_000;
+    public static final int BUSY_MILLIS = 10_000; // allows another connection to recover the file after a crash
+
+    /** The messages of SQLITE_ERROR that depend on the member's build of SQLite. */
+    private static final List<String> LOCAL_ERRORS =
+            List.of("no such function", "unknown function", "no such collation", "no such module");
+
+    private Connections() {}
+
+    /** {@return a connection that can write} */
+    public static Connection writer(Path file) throws SQLException {
+        SQLiteConfig config = config();
+        config.setJournalMode(SQLiteConfig.JournalMode.WAL);
+        config.setSynchronous(
+                SQLiteConfig.SynchronousMode.NORMAL); // Commits need no fsync, because the cluster's log is durable.
+        Connection connection = open(file, config);
+        run(connection, "PRAGMA wal_autocheckpoint=0"); // The Checkpoints class runs the checkpoints.
+        return connection;
+    }
+
+    /** {@return a connection that fills a new file} The complete file is synced afterwards. */
+    public static Connection loader(Path file) throws SQLException {
+        SQLiteConfig config = config();
+        config.setJournalMode(SQLiteConfig.JournalMode.OFF);
+        config.setSynchronous(SQLiteConfig.SynchronousMode.OFF);
+        config.enforceForeignKeys(false); // Child rows may be loaded before their parents.
+        Connection connection = open(file, config);
+        // The rows were checked when they were written. A CHECK that was added later may fail for them now.
+        run(connection, "PRAGMA ignore_check_constraints=ON");
+        return connection;
+    }
+
+    /** {@return a connection to a new, empty database in memory} */
+    public static Connection inMemory() throws SQLException {
+        return config().createConnection("jdbc:sqlite::memory:");
+    }
+
+    /** {@return the settings of a connection that can only read} */
+    public static SQLiteConfig readOnly() {
+        SQLiteConfig config = config();
+        config.setReadOnly(true);
+        return config;
+    }
+
+    private static SQLiteConfig config() {
+        SQLiteConfig config = new SQLiteConfig();
+        config.enforceForeignKeys(true);
+        config.setBusyTimeout(BUSY_MILLIS);
+        config.setCacheSize(-CACHE_KIB);
+        config.enableLoadExtension(false);
+        config.setGetGeneratedKeys(false);
+        return config;
+    }
+
+    private static Connection open(Path file, SQLiteConfig config) throws SQLException {
+        Connection connection = config.createConnection("jdbc:sqlite:" + file.toAbsolutePath());
+        // Transactions are controlled in SQL. In auto-commit mode, the driver would probe for one after each statement.
+        ((SQLiteConnection) connection).getConnectionConfig().setAutoCommit(false);
+        return connection;
+    }
+
+    public static void run(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    /** {@return the number that a query returns; 0 if it returns no row} */
+    public static long number(PreparedStatement query) throws SQLException {
+        try (ResultSet rows = query.executeQuery()) {
+            return rows.next() ? rows.getLong(1) : 0;
+        }
+    }
+
+    /**
+     * {@return whether a row or value violated a constraint} Every member gets the same error, and SQLite has rolled
+     * the statement back.
+     */
+    public static boolean isConstraint(SQLException failure) {
+        return primaryCode(failure) == SQLiteErrorCode.SQLITE_CONSTRAINT.code
+                || primaryCode(failure) == SQLiteErrorCode.SQLITE_MISMATCH.code;
+    }
+
+    /** {@return whether the error lies in the statement, rather than in SQLite's files or memory} */
+    public static boolean isMistake(SQLException failure) {
+        return primaryCode(failure) == SQLiteErrorCode.SQLITE_ERROR.code || !(failure instanceof SQLiteException);
+    }
+
+    /**
+     * {@return whether every member gets this error from the same statement on the same rows} Only such an error may
+     * become the result of a command. Errors from the disk, memory, locks, the driver or SQLite's build options are
+     * local to one member.
+     */
+    public static boolean isDeterministic(SQLException failure) {
+        return isStatementError(failure) && LOCAL_ERRORS.stream().noneMatch(says(failure)::startsWith);
+    }
+
+    /** {@return whether SQLite rejected the statement or its values, as it does on all members with the same build} */
+    public static boolean isStatementError(SQLException failure) {
+        return failure instanceof SQLiteException && (isMistake(failure) || isConstraint(failure) || isTooBig(failure));
+    }
+
+    public static boolean isBusy(SQLException failure) {
+        return primaryCode(failure) == SQLiteErrorCode.SQLITE_BUSY.code;
+    }
+
+    public static boolean isTooBig(SQLException failure) {
+        return primaryCode(failure) == SQLiteErrorCode.SQLITE_TOOBIG.code;
+    }
+
+    /** {@return whether the content of the database file is the cause} */
+    public static boolean isCorruption(SQLException failure) {
+        return primaryCode(failure) == SQLiteErrorCode.SQLITE_CORRUPT.code
+                || primaryCode(failure) == SQLiteErrorCode.SQLITE_NOTADB.code;
+    }
+
+    /** {@return whether ROLLBACK failed because SQLite had rolled the transaction back after an earlier error} */
+    public static boolean isRolledBackAlready(SQLException failure) {
+        return says(failure).contains("no transaction is active");
+    }
+
+    private static int primaryCode(SQLException failure) {
+        return failure instanceof SQLiteException of ? of.getResultCode().code & 0xff : failure.getErrorCode() & 0xff;
+    }
+
+    /** {@return {@link #says}, shortened: SQLite quotes values of any length in some messages} */
+    public static String saysBriefly(SQLException failure) {
+        String message = says(failure);
+        return message.length() > MESSAGE_CHARS ? message.substring(0, MESSAGE_CHARS) + "…" : message;
+    }
+
+    /** {@return SQLite's error message, without the name of the error code} */
+    public static String says(SQLException failure) {
+        String message = String.valueOf(failure.getMessage());
+        int open = message.indexOf(" (");
+        boolean wrapped = message.startsWith("[SQLITE_") && open > 0 && message.endsWith(")");
+        return wrapped ? message.substring(open + 2, message.length() - 1) : message;
+    }
+}

@@ -1,0 +1,53 @@
+package dev.multipaxos.sql.sqlite;
+
+import java.security.SecureRandom;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.sqlite.Function;
+
+/** The SQL functions that the library adds to SQLite. */
+public final class SqlFunctions {
+    public static final String NEW_ID = "new_id";
+    private static final int RANDOM_BITS = 20;
+    private static final long YEAR_2026_MILLIS = 1_767_225_600_000L;
+
+    private SqlFunctions() {}
+
+    /** Adds or replaces a function without arguments. */
+    public static void add(Connection connection, String name, LongSupplier value) throws SQLException {
+        Function.create(
+                connection,
+                name,
+                new Function() {
+                    @Override
+                    protected void xFunc() throws SQLException {
+                        result(value.getAsLong());
+                    }
+                },
+                0,
+                0);
+    }
+
+    /**
+     * Adds {@code new_id()}, which returns a key that is greater than this member's earlier keys and very unlikely to
+     * collide with another member's.
+     */
+    public static void addNewId(Connection connection) throws SQLException {
+        SecureRandom random = new SecureRandom();
+        Function.create(
+                connection,
+                NEW_ID,
+                new Function() {
+                    private long last;
+
+                    @Override
+                    protected void xFunc() throws SQLException {
+                        long millis = Math.max(0, System.currentTimeMillis() - YEAR_2026_MILLIS);
+                        last = Math.max(last + 1, (millis << RANDOM_BITS) + random.nextInt(1 << RANDOM_BITS));
+                        result(last);
+                    }
+                },
+                0,
+                0);
+    }
+}

@@ -1,0 +1,156 @@
+package dev.multipaxos.sql.store;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks which file in a directory is the database. Another member's snapshot is installed as a file with a new name,
+ * and the small file {@code CURRENT} names the active one. Names are not reused, because SQLite would apply an old
+ * file's leftover write-ahead log to a new file of the same name.
+ */
+public final class DatabaseFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseFiles.class);
+    private static final String CURRENT = "CURRENT";
+    private static final String PREFIX = "db-";
+    private static final String COPY_PREFIX = "copy-";
+
+    private final AtomicLong copies = new AtomicLong();
+    private final Path directory;
+    private final CrashPoints crashPoints;
+    private int number; // the number of the newest file
+
+    public DatabaseFiles(Path directory, CrashPoints crashPoints) {
+        this.directory = directory;
+        this.crashPoints = crashPoints;
+    }
+
+    public Path directory() {
+        return directory;
+    }
+
+    /**
+     * Finds the database, and removes other database files that a crash or an open reader left over.
+     * @return the file; null if there is none
+     */
+    @Nullable
+    public Path open() throws IOException {
+        Files.createDirectories(directory);
+        try (DirectoryStream<Path> leftOver = Files.newDirectoryStream(directory, "{" + COPY_PREFIX + "*,*.tmp}")) {
+            leftOver.forEach(this::discard);
+        }
+        String current;
+        try {
+            current = Files.readString(directory.resolve(CURRENT)).strip();
+        } catch (NoSuchFileException e) {
+            removeAllBut("");
+            return null;
+        }
+        if (!current.matches(PREFIX + "[0-9]{1,9}")) {
+            throw new IOException(directory.resolve(CURRENT) + " should name a file such as " + PREFIX
+                    + "1, but contains '" + SqlText.shown(current) + "'. " + remedy());
+        }
+        number = Integer.parseInt(current.substring(PREFIX.length()));
+        removeAllBut(current);
+        Path file = directory.resolve(current);
+        if (!Files.exists(file)) {
+            LOG.warn("{} is missing, although {} names it", file, CURRENT);
+            return null;
+        }
+        return file;
+    }
+
+    /** {@return the advice for an unusable database} */
+    public String remedy() {
+        return "Remove the directory " + directory
+                + " and restart: the database is rebuilt from the log and the other members";
+    }
+
+    /** {@return the path for a new database file} */
+    public Path next() {
+        number++;
+        return directory.resolve(PREFIX + number);
+    }
+
+    /** {@return the path for a temporary copy of the database} The next start removes it. Any thread may call this. */
+    public Path temporary() {
+        return directory.resolve(COPY_PREFIX + copies.incrementAndGet());
+    }
+
+    /** Removes an incomplete file, so that a repeatedly failing snapshot does not fill the disk. */
+    public void discard(Path file) {
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            LOG.debug("cannot delete {}; it will be deleted at the next start", file, e);
+        }
+    }
+
+    /** Durably makes a file the current database. The file must be complete and have no writer. */
+    public void become(Path file) throws IOException {
+        force(file);
+        crashPoints.reached("the new file is forced");
+        Path next = directory.resolve(CURRENT + ".next");
+        Files.writeString(next, file.getFileName() + "\n");
+        force(next);
+        crashPoints.reached("the new name is forced");
+        Files.move(next, directory.resolve(CURRENT), StandardCopyOption.ATOMIC_MOVE);
+        crashPoints.reached("the new file counts");
+        forceDirectory(directory);
+    }
+
+    /** Removes the superseded files. Called once no new connection will open them. */
+    public void removeOld() throws IOException {
+        removeAllBut(PREFIX + number);
+    }
+
+    private static void force(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.force(true);
+        }
+    }
+
+    /**
+     * Syncs a file's write-ahead log, which makes all its commits durable. Opening that file is safe because SQLite's
+     * locks are on other files; closing one of those anywhere in the process would release the locks.
+     */
+    public static void forceLog(Path file) throws IOException {
+        force(Path.of(file + "-wal"));
+        forceDirectory(file.toAbsolutePath().getParent());
+    }
+
+    private static void forceDirectory(@Nullable Path directory) throws IOException {
+        if (directory == null || System.getProperty("os.name", "").startsWith("Windows")) {
+            return; // Windows cannot open directories, and syncs their entries itself.
+        }
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    /**
+     * Removes all other database files. A file that a reader prevents from being deleted is removed at the next start.
+     */
+    private void removeAllBut(String name) throws IOException {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, PREFIX + "*")) {
+            for (Path file : files) {
+                String other = String.valueOf(file.getFileName());
+                if (name.isEmpty() || !(other.equals(name) || other.startsWith(name + "-"))) {
+                    try {
+                        Files.deleteIfExists(file);
+                    } catch (IOException e) {
+                        LOG.debug("{} is still in use", file, e);
+                    }
+                }
+            }
+        }
+    }
+}
