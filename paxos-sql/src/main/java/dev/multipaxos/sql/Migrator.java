@@ -1,5 +1,29 @@
 package dev.multipaxos.sql;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.multipaxos.Consistency;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.sql.machine.SqlStateMachine;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.session.Session;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Prepared;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.text.MigrationScript;
+import dev.multipaxos.sql.text.SqlText;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** Implements {@link SqlDatabase#migrate}. Thread-safe. */
 final class Migrator {
     private static final Logger LOG = LoggerFactory.getLogger(Migrator.class);
@@ -39,7 +63,9 @@ final class Migrator {
                     return true;
                 }
                 notUpgradedNanos += POLL_NANOS;
-                if (!applied.isEmpty() && !machine.link().isEnabled() && notUpgradedNanos > machine.link().callDeadline().toNanos()) {
+                if (!applied.isEmpty()
+                        && !machine.link().isEnabled()
+                        && notUpgradedNanos > machine.link().callDeadline().toNanos()) {
                     throw SqlFailure.notUpgraded();
                 }
             } catch (SqlFailure e) {
@@ -53,7 +79,9 @@ final class Migrator {
             }
             if (Thread.currentThread().isInterrupted()) {
                 String message = "the migration '" + id + "' was interrupted while it waited for " + waitsFor;
-                throw mayHaveApplied ? new PaxosException.OutcomeUnknown(message) : new PaxosException.Unavailable(message);
+                throw mayHaveApplied
+                        ? new PaxosException.OutcomeUnknown(message)
+                        : new PaxosException.Unavailable(message);
             } else if (System.nanoTime() - loggedNanos > LOG_INTERVAL_NANOS) {
                 loggedNanos = System.nanoTime();
                 LOG.info("the migration '{}' is waiting for {}", id, waitsFor);
@@ -69,7 +97,9 @@ final class Migrator {
                     "SELECT (SELECT statements FROM paxos_migration WHERE id = ?), EXISTS(SELECT 1 FROM paxos_migration)")) {
                 Row row = Objects.requireNonNull(query.first(List.of(Cells.of(id))));
                 return new Applied(
-                        row.getCells(0).hasBlob() ? Migrate.parseFrom(row.getCells(0).getBlob()) : null,
+                        row.getCells(0).hasBlob()
+                                ? Migrate.parseFrom(row.getCells(0).getBlob())
+                                : null,
                         row.getCells(1).getInteger() == 0);
             } catch (InvalidProtocolBufferException e) {
                 throw new SQLException("the stored migration " + id + " is corrupt", e);
@@ -79,7 +109,10 @@ final class Migrator {
 
     private void apply(String id, MigrationScript script) {
         Migrate.Builder migration = Migrate.newBuilder().setId(id).setDigest(script.digest());
-        script.statements().stream().limit(EXCERPT_STATEMENTS).map(SqlText::shown).forEach(migration::addStatements);
+        script.statements().stream()
+                .limit(EXCERPT_STATEMENTS)
+                .map(SqlText::shown)
+                .forEach(migration::addStatements);
         Statement template = Statement.newBuilder()
                 .setAnyResult(true)
                 .setDiscardRows(true)
@@ -88,7 +121,9 @@ final class Migrator {
         try (Session session = database.sessions().open()) {
             session.setForeignKeys(!script.foreignKeysOff());
             session.executeAtomically(
-                    script.statements().stream().map(sql -> template.toBuilder().setSql(sql).build()).toList(),
+                    script.statements().stream()
+                            .map(sql -> template.toBuilder().setSql(sql).build())
+                            .toList(),
                     migration.build());
         }
     }

@@ -1,7 +1,8 @@
 package dev.multipaxos.sql;
 
-import dev.multipaxos.sql.proto.SqlProto.Rehearse;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,7 +56,9 @@ public final class SqlBatch {
             throw new IllegalStateException(
                     "expectRows applies to the preceding statement: call update or query first");
         }
-        statements.set(count - 1, statements.get(count - 1).toBuilder().setExpectedRows(rows).build());
+        statements.set(
+                count - 1,
+                statements.get(count - 1).toBuilder().setExpectedRows(rows).build());
         return this;
     }
 

@@ -1,13 +1,18 @@
 package dev.multipaxos.sql;
 
 import dev.multipaxos.Consistency;
+import dev.multipaxos.sql.certified.CertifiedClient;
+import dev.multipaxos.sql.machine.SqlCodec;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
-import dev.multipaxos.sql.proto.SqlProto.Rehearse;
-import dev.multipaxos.sql.proto.SqlProto.Rehearsed;
 import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.session.RemoteEndpoint;
+import dev.multipaxos.sql.session.Session;
+import dev.multipaxos.sql.session.Sessions;
+import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -3,11 +3,18 @@ package dev.multipaxos.sql;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.StateReader;
+import dev.multipaxos.sql.leader.Timeouts;
+import dev.multipaxos.sql.machine.NodeCluster;
+import dev.multipaxos.sql.machine.SqlCodec;
+import dev.multipaxos.sql.machine.SqlStateMachine;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
-import dev.multipaxos.sql.proto.SqlProto.Migrate;
 import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.session.Futures;
+import dev.multipaxos.sql.session.Sessions;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.store.Readers;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
@@ -225,7 +232,8 @@ public final class SqlDatabase implements AutoCloseable {
 
         private static Duration checked(String name, Duration timeout) {
             if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
-                throw new PaxosException.InvalidConfiguration(List.of(name + " " + timeout + " must be between 1 ms and 1 day"));
+                throw new PaxosException.InvalidConfiguration(
+                        List.of(name + " " + timeout + " must be between 1 ms and 1 day"));
             }
             return timeout;
         }

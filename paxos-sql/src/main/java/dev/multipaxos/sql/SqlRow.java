@@ -1,5 +1,6 @@
 package dev.multipaxos.sql;
 
+import dev.multipaxos.sql.sqlite.Cells;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

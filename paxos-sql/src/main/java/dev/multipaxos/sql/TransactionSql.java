@@ -1,6 +1,16 @@
 package dev.multipaxos.sql;
 
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.text.ParsedStatement;
+import dev.multipaxos.sql.text.SqlText;
+import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The {@link Sql} of one attempt of a transaction. */
 final class TransactionSql implements Sql {

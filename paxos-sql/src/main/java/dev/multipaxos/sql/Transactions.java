@@ -1,6 +1,23 @@
 package dev.multipaxos.sql;
 
+import dev.multipaxos.Consistency;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.sql.certified.CertifiedDatabase;
 import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
+import dev.multipaxos.sql.certified.TransactionRetry;
+import dev.multipaxos.sql.machine.SqlStateMachine;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.session.Session;
+import dev.multipaxos.sql.session.Sessions;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link SqlDatabase#transact}. Thread-safe. */
 final class Transactions {
@@ -26,8 +43,9 @@ final class Transactions {
     /** Refuses a call that would wait for the write lock that its own thread holds. */
     void checkNotNested() {
         if (running.contains(Thread.currentThread())) {
-            throw new IllegalStateException("a transaction's function must not start another transaction, which would wait"
-                    + " for the first one: use the Sql that the function was given");
+            throw new IllegalStateException(
+                    "a transaction's function must not start another transaction, which would wait"
+                            + " for the first one: use the Sql that the function was given");
         }
     }
 
@@ -49,10 +67,11 @@ final class Transactions {
         }
     }
 
-    private <T extends @Nullable Object, E extends Exception> T runOnLeader(Session session, SqlTransaction<T, E> transaction)
-            throws E {
+    private <T extends @Nullable Object, E extends Exception> T runOnLeader(
+            Session session, SqlTransaction<T, E> transaction) throws E {
         for (int attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
-            TransactionSql sql = new TransactionSql(session::executeInTransaction, table -> checkExists(session, table));
+            TransactionSql sql =
+                    new TransactionSql(session::executeInTransaction, table -> checkExists(session, table));
             T result;
             try {
                 result = sql.run(transaction);
@@ -88,7 +107,9 @@ final class Transactions {
 
     private static void checkExists(Session session, String table) {
         String sql = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE";
-        if (session.executeInTransaction(Conversions.statement(sql, true, new Object[] {table.strip()})).getRowsCount() == 0) {
+        if (session.executeInTransaction(Conversions.statement(sql, true, new Object[] {table.strip()}))
+                        .getRowsCount()
+                == 0) {
             throw new SqlException.Failed("relyOn: no such table: " + table, null);
         }
     }
@@ -96,13 +117,14 @@ final class Transactions {
     /** {@return the outcome in command format 1, during a rolling upgrade; null if that format is not in use} */
     private <T extends @Nullable Object> @Nullable Rehearsed<T> runCertified(SqlTransaction<T, ?> transaction) {
         CertifiedDatabase.Work<T> work = trial -> new TransactionSql(trial::execute, trial::relyOn).run(transaction);
-        return certification.<@Nullable Rehearsed<T>>run(
-                () -> node.read(Consistency.LINEARIZABLE, () -> {
-                    Rehearsed<T> rehearsed = machine.rehearse(work);
-                    return new TransactionRetry.Attempt<@Nullable Rehearsed<T>>(
-                            rehearsed, rehearsed == null ? null : rehearsed.commit());
-                }),
-                node::propose);
+        Supplier<TransactionRetry.Attempt<Optional<Rehearsed<T>>>> attempt = () -> {
+            Rehearsed<T> rehearsed = machine.rehearse(work);
+            return new TransactionRetry.Attempt<>(
+                    Optional.ofNullable(rehearsed), rehearsed == null ? null : rehearsed.commit());
+        };
+        return certification
+                .run(() -> node.read(Consistency.LINEARIZABLE, attempt), node::propose)
+                .orElse(null);
     }
 
     /** The cast is unchecked, but the exception is one that the transaction's function has thrown. */

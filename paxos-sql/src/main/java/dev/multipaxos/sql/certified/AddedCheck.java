@@ -1,6 +1,9 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.sql.SqlText.Token;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SqlFunctions;
+import dev.multipaxos.sql.text.SqlText;
+import dev.multipaxos.sql.text.SqlText.Token;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

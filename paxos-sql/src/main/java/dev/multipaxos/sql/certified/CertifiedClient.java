@@ -1,6 +1,19 @@
 package dev.multipaxos.sql.certified;
 
+import dev.multipaxos.Consistency;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Rehearse;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.session.Futures;
+import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.transport.netty.PaxosClient;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a client work with a cluster that still uses command format 1. The client switches to format 2 when a member
@@ -32,7 +45,10 @@ public final class CertifiedClient {
             Answer answer = retry.run(
                     () -> ask(Consistency.LINEARIZABLE, statements, false)
                             .thenApply(found -> new TransactionRetry.Attempt<>(
-                                    found, found.getRehearsed().hasCommit() ? found.getRehearsed().getCommit() : null)),
+                                    found,
+                                    found.getRehearsed().hasCommit()
+                                            ? found.getRehearsed().getCommit()
+                                            : null)),
                     client::propose);
             if (answer.hasRehearsed()) {
                 return answer.getRehearsed().getResultsList();
@@ -59,14 +75,18 @@ public final class CertifiedClient {
     }
 
     private CompletableFuture<Answer> ask(Consistency consistency, List<Statement> statements, boolean readOnly) {
-        Rehearse.Builder batch = Rehearse.newBuilder().addAllStatements(statements).setReadOnly(readOnly).setKnowsFormat2(true);
-        return client.read(consistency, Request.newBuilder().setRehearse(batch).build()).thenApply(answer -> {
-            if (answer.hasFailure()) {
-                throw new SqlFailure(answer.getFailure(), List.of());
-            } else if (answer.getUpgraded()) {
-                upgraded = true;
-            }
-            return answer;
-        });
+        Rehearse.Builder batch = Rehearse.newBuilder()
+                .addAllStatements(statements)
+                .setReadOnly(readOnly)
+                .setKnowsFormat2(true);
+        return client.read(consistency, Request.newBuilder().setRehearse(batch).build())
+                .thenApply(answer -> {
+                    if (answer.hasFailure()) {
+                        throw new SqlFailure(answer.getFailure(), List.of());
+                    } else if (answer.getUpgraded()) {
+                        upgraded = true;
+                    }
+                    return answer;
+                });
     }
 }

@@ -1,7 +1,29 @@
 package dev.multipaxos.sql.certified;
 
 import dev.multipaxos.StateMachine.Context;
+import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.sql.proto.SqlProto;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Commit;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Rehearse;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.ExpectedRows;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.sqlite.SqlLimits;
+import dev.multipaxos.sql.store.CrashPoints;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 import org.sqlite.Function;
 
 /** A member's database before the upgrade to command format 2. Owned by the apply thread. */
@@ -14,7 +36,10 @@ public final class CertifiedDatabase {
      * @param thrown the exception that it threw, if any
      * @param commit the command to propose; null if there are no writes
      */
-    public record Rehearsed<T extends @Nullable Object>(@Nullable T result, @Nullable Throwable thrown, @Nullable Commit commit) {}
+    public record Rehearsed<T extends @Nullable Object>(
+            @Nullable T result,
+            @Nullable Throwable thrown,
+            @Nullable Commit commit) {}
 
     /** The statements of a transaction. */
     public interface Work<T extends @Nullable Object> {
@@ -31,11 +56,13 @@ public final class CertifiedDatabase {
     private Schema schema;
 
     public CertifiedDatabase(Connection connection, Path file, CrashPoints crashPoints) throws SQLException {
-        Connections.run(connection, "PRAGMA recursive_triggers=ON"); // Otherwise no trigger reports what REPLACE deletes.
+        Connections.run(
+                connection, "PRAGMA recursive_triggers=ON"); // Otherwise no trigger reports what REPLACE deletes.
         Function.create(connection, ChangeCapture.NAME, changeCapture);
         own = new Statements(connection);
         users = new Statements(connection);
-        workLimit = new WorkLimit(connection, Runtime.getRuntime().maxMemory(), System::nanoTime, file.toFile()::getUsableSpace);
+        workLimit = new WorkLimit(
+                connection, Runtime.getRuntime().maxMemory(), System::nanoTime, file.toFile()::getUsableSpace);
         lastChanges.read(own);
         certification = new Certification(own, lastChanges, crashPoints);
         migrations = new Migrations(own);
@@ -89,8 +116,10 @@ public final class CertifiedDatabase {
      * @param slot the last applied slot
      * @throws SQLException if the transaction cannot be rolled back; the node must stop
      */
-    public <T extends @Nullable Object> Rehearsed<T> rehearse(long slot, boolean readOnly, Work<T> work) throws SQLException {
-        SpeculativeTransaction transaction = new SpeculativeTransaction(users, changeCapture, schema, workLimit, readOnly);
+    public <T extends @Nullable Object> Rehearsed<T> rehearse(long slot, boolean readOnly, Work<T> work)
+            throws SQLException {
+        SpeculativeTransaction transaction =
+                new SpeculativeTransaction(users, changeCapture, schema, workLimit, readOnly);
         T result = null;
         Throwable thrown = null;
         try {
@@ -117,7 +146,10 @@ public final class CertifiedDatabase {
         }
         try {
             Commit.Builder commit = WriteSet.of(schema, slot, changed, transaction.reliedOn()).toBuilder();
-            return new Rehearsed<>(result, null, commit.addAllSequences(Sequences.used(own, schema, changed)).build());
+            return new Rehearsed<>(
+                    result,
+                    null,
+                    commit.addAllSequences(Sequences.used(own, schema, changed)).build());
         } catch (SqlException e) {
             return new Rehearsed<>(result, e, null);
         }
@@ -154,7 +186,9 @@ public final class CertifiedDatabase {
         long bytes = 0;
         for (Statement statement : batch.getStatementsList()) {
             Result result = transaction.execute(statement);
-            bytes += result.getRowsList().stream().mapToLong(Row::getSerializedSize).sum();
+            bytes += result.getRowsList().stream()
+                    .mapToLong(Row::getSerializedSize)
+                    .sum();
             if (bytes > SqlLimits.RECEIPT_BYTES) {
                 throw new SqlException.Refused("the batch returns more than " + SqlLimits.RECEIPT_BYTES
                         + " bytes of rows: fetch fewer at a time, with LIMIT and WHERE id > the last id");
@@ -173,6 +207,9 @@ public final class CertifiedDatabase {
                 ? Failure.Kind.CONSTRAINT
                 : thrown instanceof SqlException.Refused ? Failure.Kind.REFUSED : Failure.Kind.FAILED;
         String message = thrown instanceof SqlException ? thrown.getMessage() : thrown.toString();
-        return Failure.newBuilder().setKind(kind).setMessage(String.valueOf(message)).build();
+        return Failure.newBuilder()
+                .setKind(kind)
+                .setMessage(String.valueOf(message))
+                .build();
     }
 }

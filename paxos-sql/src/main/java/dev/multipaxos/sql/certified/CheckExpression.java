@@ -1,6 +1,8 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.sql.SqlText.Token;
+import dev.multipaxos.sql.sqlite.SqlFunctions;
+import dev.multipaxos.sql.text.SqlText;
+import dev.multipaxos.sql.text.SqlText.Token;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;

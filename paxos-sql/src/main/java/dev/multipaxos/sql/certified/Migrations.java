@@ -3,6 +3,8 @@ package dev.multipaxos.sql.certified;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.text.SqlText;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -1,6 +1,12 @@
 package dev.multipaxos.sql.certified;
 
+import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.HeapBudget;
+import dev.multipaxos.sql.text.SqlText;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;

@@ -1,6 +1,7 @@
 package dev.multipaxos.sql.certified;
 
 import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.sqlite.Cells;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;

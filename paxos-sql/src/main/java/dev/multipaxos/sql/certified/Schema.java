@@ -1,6 +1,8 @@
 package dev.multipaxos.sql.certified;
 
 import com.google.protobuf.ByteString;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.text.SqlText;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.sql.Connection;

@@ -1,7 +1,8 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.sql.ChangeCapture.ChangedRow;
+import dev.multipaxos.sql.certified.ChangeCapture.ChangedRow;
 import dev.multipaxos.sql.proto.SqlProto.Sequence;
+import dev.multipaxos.sql.sqlite.Connections;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -1,6 +1,11 @@
 package dev.multipaxos.sql.certified;
 
+import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.text.SqlText;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.HashSet;
@@ -65,7 +70,10 @@ public final class SpeculativeTransaction {
 
     /** Runs a statement. */
     public Result execute(Statement statement) {
-        return run(statement.getSql(), statement.getArgumentsList(), outcome -> outcome.checked(statement.getQuery()).toResult());
+        return run(
+                statement.getSql(),
+                statement.getArgumentsList(),
+                outcome -> outcome.checked(statement.getQuery()).toResult());
     }
 
     /** Makes the transaction conflict if the table changes before it commits. */

@@ -1,6 +1,8 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.sql.SqlText.Token;
+import dev.multipaxos.sql.SqlException;
+import dev.multipaxos.sql.text.SqlText;
+import dev.multipaxos.sql.text.SqlText.Token;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -26,8 +28,7 @@ final class StatementPolicy {
         SqlText statement = statements.get(0);
         String verb = statement.verb();
         if (SCHEMA.contains(verb)) {
-            throw refused(
-                    statement, "the schema cannot change until every member has been upgraded");
+            throw refused(statement, "the schema cannot change until every member has been upgraded");
         } else if (TRANSACTION.contains(verb)) {
             throw refused(
                     statement,

@@ -2,6 +2,8 @@ package dev.multipaxos.sql.certified;
 
 import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.text.SqlText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -1,14 +1,14 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.PaxosException;
 import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Step;
+import dev.multipaxos.sql.session.Futures;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -131,5 +131,4 @@ public final class TransactionRetry {
         long most = Backoff.delay(PAUSE_NANOS, PAUSE_NANOS_MAX, attempt);
         LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(most));
     }
-
 }

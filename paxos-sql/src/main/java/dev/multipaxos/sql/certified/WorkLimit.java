@@ -1,6 +1,8 @@
 package dev.multipaxos.sql.certified;
 
+import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.sqlite.HeapBudget;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;

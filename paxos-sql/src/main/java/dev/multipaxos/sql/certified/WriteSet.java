@@ -1,10 +1,12 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.sql.ChangeCapture.ChangedRow;
+import dev.multipaxos.sql.SqlException;
+import dev.multipaxos.sql.certified.ChangeCapture.ChangedRow;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.proto.SqlProto.Step;
+import dev.multipaxos.sql.sqlite.Cells;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

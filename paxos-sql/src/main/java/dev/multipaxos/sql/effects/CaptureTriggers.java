@@ -1,6 +1,18 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.ParsedStatement;
+import dev.multipaxos.sql.text.SqlText;
 import dev.multipaxos.sql.text.SqlText.Token;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Builds the temporary triggers that report the keys of a table's changed rows. Reporting a key too many is harmless,
@@ -43,7 +55,10 @@ final class CaptureTriggers {
         add(triggers, "BEFORE DELETE", markOld);
         if (shape.hasRowid()) {
             String rowid = shape.key().get(0);
-            add(triggers, "BEFORE UPDATE", markOld + mark("new.") + " WHERE new." + rowid + " IS NOT old." + rowid + ";" + replaced);
+            add(
+                    triggers,
+                    "BEFORE UPDATE",
+                    markOld + mark("new.") + " WHERE new." + rowid + " IS NOT old." + rowid + ";" + replaced);
         } else {
             add(triggers, "BEFORE UPDATE", markOld + markNew + replaced);
             add(triggers, "AFTER UPDATE", markNew); // REPLACE may have substituted a default for NULL.
@@ -54,7 +69,8 @@ final class CaptureTriggers {
     private void add(Map<String, String> triggers, String event, String body) {
         String name = ParsedStatement.RESERVED + id + "_" + triggers.size();
         triggers.put(
-                name, "CREATE TEMP TRIGGER " + name + " " + event + " ON " + shape.qualified() + " BEGIN " + body + " END");
+                name,
+                "CREATE TEMP TRIGGER " + name + " " + event + " ON " + shape.qualified() + " BEGIN " + body + " END");
     }
 
     private String mark(String prefix) {
@@ -65,7 +81,8 @@ final class CaptureTriggers {
         List<String> calls = new ArrayList<>();
         for (int from = 0; from < key.size(); from += VALUES_PER_CALL) {
             int to = Math.min(key.size(), from + VALUES_PER_CALL);
-            calls.add(MARK_KEY + "(" + id + "," + (to == key.size() ? 1 : 0) + "," + String.join(",", key.subList(from, to)) + ")");
+            calls.add(MARK_KEY + "(" + id + "," + (to == key.size() ? 1 : 0) + ","
+                    + String.join(",", key.subList(from, to)) + ")");
         }
         return "SELECT " + String.join(",", calls);
     }
@@ -82,14 +99,19 @@ final class CaptureTriggers {
                 "SELECT name FROM pragma_index_list(?, 'main') WHERE \"unique\" AND (origin <> 'pk' OR ?)",
                 Cells.of(shape.name()),
                 Cells.of(shape.hasRowid() ? 1 : 0))) {
-            body.append(mark("")).append(from).append(" WHERE ").append(conflicts(index.getCells(0))).append(";");
+            body.append(mark(""))
+                    .append(from)
+                    .append(" WHERE ")
+                    .append(conflicts(index.getCells(0)))
+                    .append(";");
         }
         return body.toString();
     }
 
     private String conflicts(Cell index) throws SQLException {
         Cell sql = statements.value("SELECT sql FROM main.sqlite_schema WHERE type = 'index' AND name = ?", index);
-        IndexText text = sql.hasText() ? IndexText.of(SqlText.statements(sql.getText()).get(0)) : null;
+        IndexText text =
+                sql.hasText() ? IndexText.of(SqlText.statements(sql.getText()).get(0)) : null;
         Map<String, String> newValues = newValues();
         String newRow = newValues.entrySet().stream()
                 .map(value -> value.getValue() + " AS " + SqlText.quoted(value.getKey()))

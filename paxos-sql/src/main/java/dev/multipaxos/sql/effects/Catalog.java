@@ -1,10 +1,27 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.ParsedStatement;
+import dev.multipaxos.sql.text.SqlText;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /** The rows of {@code sqlite_schema} at one moment, with the facts that decide how transactions are executed. */
 final class Catalog {
 
     /** A row of {@code sqlite_schema}. An automatic index has no {@code sql}. */
-    record Entry(long rowid, String type, String name, String table, @Nullable String sql) {
+    record Entry(
+            long rowid,
+            String type,
+            String name,
+            String table,
+            @Nullable String sql) {
         boolean isApplicationTable() {
             return type.equals("table") && !isOfSqlite() && !ParsedStatement.isReserved(name);
         }
@@ -20,7 +37,8 @@ final class Catalog {
     private @Nullable Boolean isVolatile;
 
     Catalog(StatementCache statements) throws SQLException {
-        for (Row row : statements.rows("SELECT rowid, type, name, tbl_name, sql FROM main.sqlite_schema ORDER BY rowid")) {
+        for (Row row :
+                statements.rows("SELECT rowid, type, name, tbl_name, sql FROM main.sqlite_schema ORDER BY rowid")) {
             Cell sql = row.getCells(4);
             entries.add(new Entry(
                     row.getCells(0).getInteger(),
@@ -31,7 +49,8 @@ final class Catalog {
         }
         hasSequences = hasTable("sqlite_sequence");
         hasDeferredKeys = entries.stream()
-                .anyMatch(entry -> entry.sql() != null && SqlText.folded(entry.sql()).contains("deferred"));
+                .anyMatch(entry ->
+                        entry.sql() != null && SqlText.folded(entry.sql()).contains("deferred"));
     }
 
     private static String text(Cell cell) {
@@ -43,7 +62,8 @@ final class Catalog {
     }
 
     boolean hasTable(String name) {
-        return entries.stream().anyMatch(entry -> entry.type().equals("table") && entry.name().equalsIgnoreCase(name));
+        return entries.stream()
+                .anyMatch(entry -> entry.type().equals("table") && entry.name().equalsIgnoreCase(name));
     }
 
     boolean hasSequences() {

@@ -1,5 +1,23 @@
 package dev.multipaxos.sql.effects;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.proto.SqlProto.Effect;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.SqlText;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.sqlite.Function;
 import org.sqlite.core.Codes;
 
@@ -124,7 +142,8 @@ final class ChangeTracker {
     }
 
     private void drop(Row trigger) throws SQLException {
-        statements.runOnce("DROP TRIGGER temp." + SqlText.quoted(trigger.getCells(0).getText()));
+        statements.runOnce(
+                "DROP TRIGGER temp." + SqlText.quoted(trigger.getCells(0).getText()));
     }
 
     private List<Tracked> tables(Catalog catalog) throws SQLException {
@@ -203,7 +222,9 @@ final class ChangeTracker {
         log.append(
                 image != null
                         ? Effect.newBuilder().setPut(image).build()
-                        : Effect.newBuilder().setDelete(Row.newBuilder().addAllCells(key)).build());
+                        : Effect.newBuilder()
+                                .setDelete(Row.newBuilder().addAllCells(key))
+                                .build());
     }
 
     void clear() {

@@ -1,5 +1,14 @@
 package dev.multipaxos.sql.effects;
 
+import com.google.protobuf.ByteString;
+import dev.multipaxos.sql.proto.SqlProto.Batch;
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import java.io.IOException;
+import java.io.InputStream;
+import java.sql.SQLException;
+
 /** Reads the effects of a large batch: its stored chunks, one at a time, and then the bytes in the batch itself. */
 final class ChunkInput extends InputStream {
 
@@ -51,7 +60,9 @@ final class ChunkInput extends InputStream {
         Cell effects;
         try {
             effects = statements.value(
-                    "SELECT effects FROM paxos_chunk WHERE id = ? AND part = ?", Cells.of(batch.getId()), Cells.of(next));
+                    "SELECT effects FROM paxos_chunk WHERE id = ? AND part = ?",
+                    Cells.of(batch.getId()),
+                    Cells.of(next));
         } catch (SQLException e) {
             throw new ReadFailed(e);
         }

@@ -1,6 +1,12 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.UUID;
+import org.sqlite.SQLiteConfig;
 
 /**
  * Keeps a connection from committing, and thereby lets it check deferred foreign keys without ending its transaction.

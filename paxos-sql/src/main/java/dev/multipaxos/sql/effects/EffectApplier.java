@@ -1,6 +1,30 @@
 package dev.multipaxos.sql.effects;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
+import dev.multipaxos.sql.proto.SqlProto.Batch;
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.proto.SqlProto.Chunk;
+import dev.multipaxos.sql.proto.SqlProto.Effect;
+import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Receipt;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.ParsedStatement;
+import dev.multipaxos.sql.text.SqlText;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Applies the batches of the log to a member's database, inside the transaction of a slot. No trigger, foreign key
@@ -174,9 +198,10 @@ public final class EffectApplier {
         if (hidesTriggers) {
             long changed = statements.database().total_changes() - before;
             if (changed > 1 || (effect.hasPut() && changed == 0)) {
-                throw new IllegalStateException("a trigger on " + table.name() + " ran while a batch was applied. Nothing"
-                        + " of the batch was committed. Check that no other program writes to the database, and restart"
-                        + " the member");
+                throw new IllegalStateException(
+                        "a trigger on " + table.name() + " ran while a batch was applied. Nothing"
+                                + " of the batch was committed. Check that no other program writes to the database, and restart"
+                                + " the member");
             }
         }
         if (row.getSerializedSize() > CACHED_BYTES_MAX) {
@@ -235,6 +260,8 @@ public final class EffectApplier {
         statements.run(
                 "INSERT INTO paxos_migration(id, statements) VALUES(?,?)",
                 Cells.of(migration.getId()),
-                Cell.newBuilder().setBlob(migration.toBuilder().clearId().build().toByteString()).build());
+                Cell.newBuilder()
+                        .setBlob(migration.toBuilder().clearId().build().toByteString())
+                        .build());
     }
 }

@@ -1,5 +1,21 @@
 package dev.multipaxos.sql.effects;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.multipaxos.sql.proto.SqlProto.Effect;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.sqlite.SqlLimits;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** The encoded effects of one batch. A large batch overflows into a temporary file. One thread at a time uses it. */
 public final class EffectLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EffectLog.class);
@@ -38,7 +54,8 @@ public final class EffectLog implements AutoCloseable {
                 spill();
             }
             if (bufferBytes + bytes > buffer.length) {
-                buffer = Arrays.copyOf(buffer, Math.max(bufferBytes + bytes, Math.min(BUFFER_BYTES_MAX, 2 * buffer.length)));
+                buffer = Arrays.copyOf(
+                        buffer, Math.max(bufferBytes + bytes, Math.min(BUFFER_BYTES_MAX, 2 * buffer.length)));
             }
             CodedOutputStream.newInstance(buffer, bufferBytes, bytes).writeMessageNoTag(effect);
             bufferBytes += bytes;

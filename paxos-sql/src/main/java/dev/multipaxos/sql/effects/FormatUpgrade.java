@@ -1,5 +1,21 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.Prepared;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.SqlText;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
 /** Converts a database from command format 1 to format 2, inside the transaction of a slot. */
 public final class FormatUpgrade {
     /** The value of {@code paxos_format.format}. A database of format 1 does not have that table. */
@@ -53,12 +69,15 @@ public final class FormatUpgrade {
             key.put(column.getCells(1).getInteger(), stored.get(stored.size() - 1) + " COLLATE BINARY");
         }
         key.remove(0L);
-        String plain = IntStream.range(0, stored.size()).mapToObj(i -> "c" + i).collect(Collectors.joining(",", "(", ")"));
+        String plain =
+                IntStream.range(0, stored.size()).mapToObj(i -> "c" + i).collect(Collectors.joining(",", "(", ")"));
         statements.runOnce("CREATE TEMP TABLE paxos_copy" + plain);
-        statements.runOnce("INSERT INTO temp.paxos_copy SELECT " + String.join(",", stored) + " FROM " + name + " ORDER BY "
-                + String.join(",", key.values()));
+        statements.runOnce("INSERT INTO temp.paxos_copy SELECT " + String.join(",", stored) + " FROM " + name
+                + " ORDER BY " + String.join(",", key.values()));
         Row.Builder substitute = statements
-                .rows("SELECT rowid, type, name, tbl_name, rootpage FROM main.sqlite_schema WHERE rowid = ?", Cells.of(table.rowid()))
+                .rows(
+                        "SELECT rowid, type, name, tbl_name, rootpage FROM main.sqlite_schema WHERE rowid = ?",
+                        Cells.of(table.rowid()))
                 .get(0)
                 .toBuilder()
                 .addCells(Cells.of("CREATE TABLE " + SqlText.quoted(table.name()) + plain));

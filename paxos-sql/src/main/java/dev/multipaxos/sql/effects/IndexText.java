@@ -1,6 +1,9 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.text.SqlText;
 import dev.multipaxos.sql.text.SqlText.Token;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * The parts of a CREATE INDEX statement that no pragma reports.
@@ -44,7 +47,9 @@ record IndexText(List<String> terms, String where) {
                     && tokens.get(i + 2).isName()) {
                 i++;
             } else {
-                int to = i + 1 < tokens.size() ? tokens.get(i + 1).offset() : statement.text().length();
+                int to = i + 1 < tokens.size()
+                        ? tokens.get(i + 1).offset()
+                        : statement.text().length();
                 text.append(statement.text(), tokens.get(i).offset(), to);
             }
         }

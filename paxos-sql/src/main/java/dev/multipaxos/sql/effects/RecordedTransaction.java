@@ -1,6 +1,26 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.proto.SqlProto.Effect;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.proto.SqlProto.Settings;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.Prepared;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.sqlite.SqlLimits;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.ParsedStatement;
 import dev.multipaxos.sql.text.ParsedStatement.Kind;
+import dev.multipaxos.sql.text.Pragmas;
+import dev.multipaxos.sql.text.SqlText;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Executes one transaction in a savepoint of the {@link Workspace}, and appends its effects to the batch. After a
@@ -51,7 +71,9 @@ public final class RecordedTransaction {
 
     /** {@return the whole table sqlite_sequence as the text of an effect; empty if there is no such table} */
     public static String sequences(Workspace workspace) throws SQLException {
-        return workspace.catalog().hasSequences() ? workspace.statements().value(SEQUENCES).getText() : "";
+        return workspace.catalog().hasSequences()
+                ? workspace.statements().value(SEQUENCES).getText()
+                : "";
     }
 
     public boolean hasWritten() {
@@ -83,7 +105,8 @@ public final class RecordedTransaction {
         switch (kind) {
             case BEGIN, COMMIT, ROLLBACK ->
                 throw SqlFailure.refused("transaction control statements are not allowed here: the transaction commits"
-                        + " when its function or batch ends, and rolls back if that fails (" + SqlText.shown(parsed.text())
+                        + " when its function or batch ends, and rolls back if that fails ("
+                        + SqlText.shown(parsed.text())
                         + ")");
             case SETTING -> {
                 return setting(statement, parsed, rows);
@@ -177,7 +200,8 @@ public final class RecordedTransaction {
     private static SqlFailure valueTooLarge(String sql) {
         return new SqlFailure(
                 Failure.Kind.TOO_LARGE,
-                "a value or row is larger than " + SqlLimits.VALUE_BYTES + " bytes, the limit of the leader (64 MiB, or a"
+                "a value or row is larger than " + SqlLimits.VALUE_BYTES
+                        + " bytes, the limit of the leader (64 MiB, or a"
                         + " sixteenth of its heap if that is less): use smaller values (" + SqlText.shown(sql) + ")");
     }
 
@@ -186,7 +210,8 @@ public final class RecordedTransaction {
             if (pragma.name().equals(Pragmas.FOREIGN_KEYS)
                     && pragma.value().equals("0") != workspace.settings().getForeignKeysOff()) {
                 throw SqlFailure.refused("foreign keys cannot be switched inside a transaction: use a migration that"
-                        + " begins with this pragma, or PRAGMA defer_foreign_keys=ON (" + SqlText.shown(pragma.text()) + ")");
+                        + " begins with this pragma, or PRAGMA defer_foreign_keys=ON (" + SqlText.shown(pragma.text())
+                        + ")");
             }
             defersKeys |= pragma.name().equals(Pragmas.DEFER_FOREIGN_KEYS);
             workspace.use(Pragmas.changed(workspace.settings(), pragma));
@@ -223,7 +248,8 @@ public final class RecordedTransaction {
         }
     }
 
-    private Result changeSchema(Statement statement, ParsedStatement parsed, ResultBudget rows, BooleanSupplier interrupted)
+    private Result changeSchema(
+            Statement statement, ParsedStatement parsed, ResultBudget rows, BooleanSupplier interrupted)
             throws SQLException {
         flush();
         Catalog before = workspace.catalog();
@@ -269,7 +295,10 @@ public final class RecordedTransaction {
      * @throws SqlFailure if the transaction cannot commit
      */
     public void finish() throws SQLException {
-        if (wrote && (defersKeys || workspace.isSchemaChanged() || workspace.catalog().hasDeferredKeys())) {
+        if (wrote
+                && (defersKeys
+                        || workspace.isSchemaChanged()
+                        || workspace.catalog().hasDeferredKeys())) {
             try {
                 workspace.guard().checkDeferredKeys();
             } catch (SQLException e) {
@@ -278,11 +307,14 @@ public final class RecordedTransaction {
         }
         for (Cascade cascade : cascades) { // A table rebuild with foreign keys on would silently lose the child rows.
             Catalog catalog = workspace.catalog();
-            if (catalog.hasTable(cascade.child()) && (migration != null || altered || catalog.hasTable(cascade.parent()))) {
+            if (catalog.hasTable(cascade.child())
+                    && (migration != null || altered || catalog.hasTable(cascade.parent()))) {
                 throw SqlFailure.refused("DROP TABLE " + cascade.parent() + " would delete or change the rows of "
-                                + cascade.child() + " through a foreign key with an ON DELETE action. To rebuild the table,"
+                                + cascade.child()
+                                + " through a foreign key with an ON DELETE action. To rebuild the table,"
                                 + " run PRAGMA foreign_keys=OFF before the transaction or at the start of the migration, and"
-                                + " also PRAGMA legacy_alter_table=ON if the old table is renamed first. To discard the rows, delete them from " + cascade.parent() + " first")
+                                + " also PRAGMA legacy_alter_table=ON if the old table is renamed first. To discard the rows, delete them from "
+                                + cascade.parent() + " first")
                         .rolledBack();
             }
         }

@@ -1,5 +1,11 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.HeapBudget;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.sqlite.SqlLimits;
+
 /** Bounds the rows that one step of a transaction returns, which the leader holds in its heap all at once. */
 public final class ResultBudget {
     private final HeapBudget heap = new HeapBudget();
@@ -25,7 +31,8 @@ public final class ResultBudget {
         if (bytes > limit) {
             throw new SqlFailure(
                     Failure.Kind.TOO_LARGE,
-                    (withCommit ? "the batch" : "a statement in a read-write transaction") + " returns more than " + limit
+                    (withCommit ? "the batch" : "a statement in a read-write transaction") + " returns more than "
+                            + limit
                             + " bytes of rows: fetch fewer at a time, or read them outside the transaction, where results"
                             + " are streamed");
         }

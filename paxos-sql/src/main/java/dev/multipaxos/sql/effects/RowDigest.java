@@ -1,5 +1,15 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.Prepared;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+
 /**
  * Digests a sample of rows, the same on every member, to detect divergence. The slot selects the table, and also the
  * first rowid. The sample includes rowids and generated columns.
@@ -32,7 +42,8 @@ public final class RowDigest {
         long sum = 31L * tables.hashCode();
         long bytes = 0;
         String order = " ORDER BY " + table.keyOrder();
-        try (Prepared rows = new Prepared(statements.connection(), "SELECT " + key + ", *" + from + order + " LIMIT " + ROWS)) {
+        try (Prepared rows =
+                new Prepared(statements.connection(), "SELECT " + key + ", *" + from + order + " LIMIT " + ROWS)) {
             for (boolean more = rows.start(List.of()); more && bytes < BYTES; more = rows.next()) {
                 Row row = rows.row();
                 bytes += row.getSerializedSize();

@@ -1,6 +1,17 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.proto.SqlProto.Effect;
+import dev.multipaxos.sql.proto.SqlProto.SchemaEdit;
+import dev.multipaxos.sql.sqlite.Prepared;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.ParsedStatement;
 import dev.multipaxos.sql.text.ParsedStatement.Kind;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 
 /**
  * Derives the effects of a schema statement from the schemas before and after it. No effect reads the clock or tests a
@@ -14,7 +25,8 @@ final class SchemaChange {
      *
      * @throws SqlFailure if the new schema cannot be replicated
      */
-    static void record(ParsedStatement statement, Catalog before, Workspace workspace, EffectLog log) throws SQLException {
+    static void record(ParsedStatement statement, Catalog before, Workspace workspace, EffectLog log)
+            throws SQLException {
         Map<Long, Catalog.Entry> old = new HashMap<>();
         before.entries().forEach(entry -> old.put(entry.rowid(), entry));
         List<Catalog.Entry> after = workspace.catalog().entries();
@@ -24,7 +36,8 @@ final class SchemaChange {
         for (Catalog.Entry entry : changed) {
             check(entry, workspace);
         }
-        boolean onlyEdits = after.size() == old.size() && changed.stream().allMatch(entry -> old.containsKey(entry.rowid()));
+        boolean onlyEdits =
+                after.size() == old.size() && changed.stream().allMatch(entry -> old.containsKey(entry.rowid()));
         if (statement.kind() == Kind.CREATE) {
             for (Catalog.Entry entry : changed) {
                 created(entry, workspace, log);

@@ -1,5 +1,15 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.proto.SqlProto.SchemaEdit;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import java.sql.SQLException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
+
 /**
  * Edits {@code sqlite_schema} inside an open transaction. SQLite works from a parsed copy of that table, and reads the
  * table again only if another connection changes the schema version. A connection can therefore be given a schema of its

@@ -1,5 +1,20 @@
 package dev.multipaxos.sql.effects;
 
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.SqlText;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
+
 /** How the rows of a table are addressed and copied. The leader and all members derive the same shape. */
 final class TableShape {
     private static final List<String> ROWID_NAMES = List.of("rowid", "_rowid_", "oid");
@@ -37,10 +52,13 @@ final class TableShape {
             throw new SQLiteException("no such table: " + name, SQLiteErrorCode.SQLITE_ERROR);
         }
         // For a table without rowid, this pragma describes the primary key.
-        for (Row row : statements.rows("SELECT name, coll, \"desc\" FROM pragma_index_xinfo(?, 'main') WHERE key", table)) {
+        for (Row row :
+                statements.rows("SELECT name, coll, \"desc\" FROM pragma_index_xinfo(?, 'main') WHERE key", table)) {
             key.add(SqlText.quoted(row.getCells(0).getText()));
             collations.add(" COLLATE " + SqlText.quoted(row.getCells(1).getText()));
-            order.add(key.get(order.size()) + collations.get(order.size()) + (row.getCells(2).getInteger() == 0 ? "" : " DESC"));
+            order.add(key.get(order.size())
+                    + collations.get(order.size())
+                    + (row.getCells(2).getInteger() == 0 ? "" : " DESC"));
         }
         hasRowid = key.isEmpty();
         hasHiddenRowid = hasRowid
@@ -118,8 +136,8 @@ final class TableShape {
     }
 
     private String putWith(List<String> parameters) {
-        return "REPLACE INTO " + qualified() + "(" + String.join(",", columns) + ") VALUES(" + String.join(",", parameters)
-                + ")";
+        return "REPLACE INTO " + qualified() + "(" + String.join(",", columns) + ") VALUES("
+                + String.join(",", parameters) + ")";
     }
 
     private String where(List<String> parameters) {
@@ -148,6 +166,8 @@ final class TableShape {
     }
 
     private static List<String> parameters(List<Cell> values) {
-        return values.stream().map(value -> value.hasRawText() ? "+CAST(? AS TEXT)" : "?").toList();
+        return values.stream()
+                .map(value -> value.hasRawText() ? "+CAST(? AS TEXT)" : "?")
+                .toList();
     }
 }

@@ -1,5 +1,26 @@
 package dev.multipaxos.sql.effects;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.multipaxos.sql.proto.SqlProto.Receipt;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.proto.SqlProto.Settings;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SqlFunctions;
+import dev.multipaxos.sql.sqlite.SqlLimits;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.ProgressHandler;
+import org.sqlite.SQLiteCommitListener;
+import org.sqlite.SQLiteConnection;
+import org.sqlite.SQLiteLimits;
+
 /**
  * The leader's connection for executing transactions. All transactions of a batch share one SQLite transaction, which
  * is always rolled back: the leader applies the batch from the log like every other member. One thread at a time uses a
@@ -104,7 +125,9 @@ public final class Workspace implements AutoCloseable {
     }
 
     public boolean isMigrated(String id) throws SQLException {
-        return statements.value("SELECT 1 FROM paxos_migration WHERE id = ?", Cells.of(id)).hasInteger();
+        return statements
+                .value("SELECT 1 FROM paxos_migration WHERE id = ?", Cells.of(id))
+                .hasInteger();
     }
 
     /** Ends the batch. */
@@ -122,7 +145,9 @@ public final class Workspace implements AutoCloseable {
                 || wanted.getLegacyAlterTable() != settings.getLegacyAlterTable()) {
             statements.runOnce("PRAGMA recursive_triggers=" + wanted.getRecursiveTriggers());
             statements.runOnce("PRAGMA legacy_alter_table=" + wanted.getLegacyAlterTable());
-            settings = wanted.toBuilder().setForeignKeysOff(settings.getForeignKeysOff()).build();
+            settings = wanted.toBuilder()
+                    .setForeignKeysOff(settings.getForeignKeysOff())
+                    .build();
         }
     }
 

@@ -1,5 +1,26 @@
 package dev.multipaxos.sql.leader;
 
+import dev.multipaxos.sql.effects.RecordedTransaction;
+import dev.multipaxos.sql.effects.Workspace;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Receipt;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.session.History;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Grants the write lock to one transaction after the other, and collects them in a batch. Guarded by the sequencer's
  * mutex.
@@ -29,7 +50,12 @@ final class BatchBuilder {
      * @param preempted whether the apply thread is waiting for the database
      * @param complete receives each batch that has transactions
      */
-    BatchBuilder(Path directory, Timeouts timeouts, LockQueue queue, BooleanSupplier preempted, Consumer<OpenBatch> complete) {
+    BatchBuilder(
+            Path directory,
+            Timeouts timeouts,
+            LockQueue queue,
+            BooleanSupplier preempted,
+            Consumer<OpenBatch> complete) {
         this.directory = directory;
         this.timeouts = timeouts;
         this.queue = queue;
@@ -134,7 +160,8 @@ final class BatchBuilder {
     private Response idle() {
         return new SqlFailure(
                         Failure.Kind.IDLE,
-                        "the transaction was rolled back, because it held the write lock for " + timeouts.idle().toMillis()
+                        "the transaction was rolled back, because it held the write lock for "
+                                + timeouts.idle().toMillis()
                                 + " ms without running a statement (SqlDatabase.Builder.idleLockTimeout). Do slow work"
                                 + " outside the transaction")
                 .rolledBack()
@@ -153,15 +180,18 @@ final class BatchBuilder {
         Receipt receipt = workspace.receipt(first.getCaller(), first.getTransaction());
         if (receipt != null) {
             boolean same = receipt.getTransaction() == first.getTransaction();
-            queue.end(transaction, same ? receipt.getResponse().toBuilder().setBatch(open.base).build() : Step.LOST);
-            return;
-        } else if (first.hasMigration() && workspace.isMigrated(first.getMigration().getId())) {
             queue.end(
                     transaction,
-                    new SqlFailure(Failure.Kind.MIGRATED, "'" + first.getMigration().getId() + "' was already applied")
-                                    .rolledBack()
-                                    .toResponse()
-                                    .toBuilder()
+                    same ? receipt.getResponse().toBuilder().setBatch(open.base).build() : Step.LOST);
+            return;
+        } else if (first.hasMigration()
+                && workspace.isMigrated(first.getMigration().getId())) {
+            queue.end(
+                    transaction,
+                    new SqlFailure(
+                                    Failure.Kind.MIGRATED,
+                                    "'" + first.getMigration().getId() + "' was already applied")
+                            .rolledBack().toResponse().toBuilder()
                                     .setBatch(open.base)
                                     .build());
             return;
@@ -171,7 +201,10 @@ final class BatchBuilder {
                 new StepRunner(
                         workspace,
                         new RecordedTransaction(
-                                workspace, open.log, first.getSettings(), first.hasMigration() ? first.getMigration() : null),
+                                workspace,
+                                open.log,
+                                first.getSettings(),
+                                first.hasMigration() ? first.getMigration() : null),
                         !open.finished.isEmpty(),
                         () -> preempted.getAsBoolean() || open.isOverdue(),
                         timeouts,
@@ -227,7 +260,8 @@ final class BatchBuilder {
         int index = 0;
         for (Statement statement : write.getStatementsList()) {
             transaction.history.add(
-                    statement, statement.getSeen().isEmpty() ? response.getResults(index++) : Result.getDefaultInstance());
+                    statement,
+                    statement.getSeen().isEmpty() ? response.getResults(index++) : Result.getDefaultInstance());
         }
     }
 

@@ -1,5 +1,26 @@
 package dev.multipaxos.sql.leader;
 
+import com.google.protobuf.ByteString;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.sql.effects.EffectLog;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Batch;
+import dev.multipaxos.sql.proto.SqlProto.Chunk;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** Proposes a batch, in several commands if necessary, and responds to its transactions once the outcome is known. */
 final class BatchProposer {
     private static final Logger LOG = LoggerFactory.getLogger(BatchProposer.class);
@@ -71,14 +92,17 @@ final class BatchProposer {
             if (index < chunks && inFlight.size() < CHUNKS_IN_FLIGHT) {
                 Chunk.Builder chunk = Chunk.newBuilder().setBase(base).setId(id).setIndex(index);
                 chunk.setEffects(log.read((long) index++ * bytes, bytes));
-                inFlight.add(cluster.propose(Request.newBuilder().setChunk(chunk).build(), deadline));
+                inFlight.add(
+                        cluster.propose(Request.newBuilder().setChunk(chunk).build(), deadline));
             } else if (!inFlight.remove().join().hasCommitted()) {
                 throw new PaxosException.NotExecuted("another leader's batch was chosen first");
             }
         }
         long from = (long) chunks * bytes;
         Batch.Builder batch = batch(base, log.read(from, (int) (log.size() - from)));
-        return Request.newBuilder().setBatch(chunks == 0 ? batch : batch.setId(id).setChunks(chunks)).build();
+        return Request.newBuilder()
+                .setBatch(chunks == 0 ? batch : batch.setId(id).setChunks(chunks))
+                .build();
     }
 
     private Batch.Builder batch(long base, ByteString effects) {
@@ -89,7 +113,8 @@ final class BatchProposer {
         if (answer != null && answer.hasCommitted()) {
             batch.finished.forEach(one -> one.step().respond(one.response()));
         } else if (answer != null && answer.hasRefused()) {
-            batch.respond(failed(Failure.Kind.FAILED, "the members cannot apply the transaction: " + answer.getRefused()));
+            batch.respond(
+                    failed(Failure.Kind.FAILED, "the members cannot apply the transaction: " + answer.getRefused()));
         } else if (failure == null) {
             batch.respond(Step.LOST); // Another leader's batch was chosen first.
         } else {
@@ -127,7 +152,9 @@ final class BatchProposer {
                 return false;
             }
             if (log.size() > 0) {
-                only.step().handOver(batch(batch.base, log.read(0, (int) log.size())).build());
+                only.step()
+                        .handOver(
+                                batch(batch.base, log.read(0, (int) log.size())).build());
             }
             batch.respond(only.response());
             return log.size() > 0;

@@ -1,5 +1,13 @@
 package dev.multipaxos.sql.leader;
 
+import dev.multipaxos.Consistency;
+import dev.multipaxos.service.ServiceLink;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
 /** The operations of a running node that the SQL database uses. Any thread may call them, and none of them blocks. */
 public interface Cluster {
 

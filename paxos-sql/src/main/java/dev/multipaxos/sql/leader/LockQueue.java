@@ -1,5 +1,20 @@
 package dev.multipaxos.sql.leader;
 
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.text.SqlText;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
 /** The transactions that wait for the write lock, in order of arrival. Guarded by the sequencer's mutex. */
 final class LockQueue {
     private static final int REMEMBERED = 1_024;
@@ -98,7 +113,9 @@ final class LockQueue {
         Statement last = write.getStatementsCount() == 0
                 ? Statement.newBuilder().setSql("BEGIN").build()
                 : write.getStatements(write.getStatementsCount() - 1);
-        long limit = write.getLockTimeoutMillis() > 0 ? write.getLockTimeoutMillis() : timeouts.lock().toMillis();
+        long limit = write.getLockTimeoutMillis() > 0
+                ? write.getLockTimeoutMillis()
+                : timeouts.lock().toMillis();
         if (step.isCancelled()) {
             return SqlFailure.cancelled(last.getSql());
         } else if (!canUpgrade && waitedMillis > UPGRADE_WAIT_MILLIS) {

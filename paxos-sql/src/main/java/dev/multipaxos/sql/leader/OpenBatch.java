@@ -1,5 +1,21 @@
 package dev.multipaxos.sql.leader;
 
+import dev.multipaxos.sql.effects.EffectLog;
+import dev.multipaxos.sql.effects.RecordedTransaction;
+import dev.multipaxos.sql.effects.Workspace;
+import dev.multipaxos.sql.proto.SqlProto.Effect;
+import dev.multipaxos.sql.proto.SqlProto.Receipt;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
 /** The transactions that the leader has executed on top of the last applied batch. Guarded by the sequencer's mutex. */
 final class OpenBatch {
     /** No transaction joins a batch after this time, counted from the first request to commit. */

@@ -1,5 +1,21 @@
 package dev.multipaxos.sql.leader;
 
+import dev.multipaxos.Consistency;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Upgrade;
+import dev.multipaxos.sql.store.Threads;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Executes the cluster's transactions while this member leads, and keeps one batch in flight at a time. Safety does not
  * depend on leadership: a batch takes effect only on top of the batch that it names.
@@ -158,7 +174,9 @@ public final class Sequencer implements AutoCloseable {
             return false;
         } else if (!current.isUpgraded()) {
             if (node.link().isEnabled()) {
-                Request upgrade = Request.newBuilder().setUpgrade(Upgrade.getDefaultInstance()).build();
+                Request upgrade = Request.newBuilder()
+                        .setUpgrade(Upgrade.getDefaultInstance())
+                        .build();
                 await(node.propose(upgrade, Duration.ofDays(1)));
             }
             return false;
@@ -177,8 +195,9 @@ public final class Sequencer implements AutoCloseable {
     }
 
     private void propose(OpenBatch batch) {
-        BatchProposer proposer =
-                new BatchProposer(Objects.requireNonNull(cluster), Objects.requireNonNull(database).engine());
+        BatchProposer proposer = new BatchProposer(
+                Objects.requireNonNull(cluster),
+                Objects.requireNonNull(database).engine());
         if (!batch.finished.get(0).step().proposedByCaller) {
             await(proposer.propose(batch));
         } else if (proposer.handOver(batch)) {

@@ -1,9 +1,17 @@
 package dev.multipaxos.sql.leader;
 
+import dev.multipaxos.sql.proto.SqlProto.Batch;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
 /** A {@link Write} that has been handed to the {@link Sequencer}, with its eventual response. */
 public final class Step {
-    static final Response LOST = Response.newBuilder().setStatus(Response.Status.LOST).build();
-    static final Response UNKNOWN = Response.newBuilder().setStatus(Response.Status.UNKNOWN).build();
+    static final Response LOST =
+            Response.newBuilder().setStatus(Response.Status.LOST).build();
+    static final Response UNKNOWN =
+            Response.newBuilder().setStatus(Response.Status.UNKNOWN).build();
 
     final Write write;
     final boolean proposedByCaller;

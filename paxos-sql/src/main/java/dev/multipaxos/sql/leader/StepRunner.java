@@ -1,5 +1,24 @@
 package dev.multipaxos.sql.leader;
 
+import dev.multipaxos.sql.effects.RecordedTransaction;
+import dev.multipaxos.sql.effects.ResultBudget;
+import dev.multipaxos.sql.effects.Workspace;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.session.History;
+import dev.multipaxos.sql.sqlite.ExpectedRows;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.text.ParsedStatement;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Runs the steps of the transaction that holds the write lock, within its time and size limits.
  *
@@ -93,23 +112,24 @@ final class StepRunner {
         return response;
     }
 
-    private Result execute(Statement statement, @Nullable Step step, boolean interactive, ResultBudget budget) throws SQLException, Suspended {
+    private Result execute(Statement statement, @Nullable Step step, boolean interactive, ResultBudget budget)
+            throws SQLException, Suspended {
         ParsedStatement parsed = ParsedStatement.of(statement.getSql());
-        if (mustYield.getAsBoolean() || (shares && (parsed.kind().changesSchema() || (interactive && parsed.isVolatile())))) {
+        if (mustYield.getAsBoolean()
+                || (shares && (parsed.kind().changesSchema() || (interactive && parsed.isVolatile())))) {
             throw new Suspended();
         }
         long timeoutMillis = statement.getTimeoutMillis() > 0
                 ? statement.getTimeoutMillis()
-                : parsed.kind().changesSchema() ? Long.MAX_VALUE : timeouts.statement().toMillis();
+                : parsed.kind().changesSchema()
+                        ? Long.MAX_VALUE
+                        : timeouts.statement().toMillis();
         long startNanos = System.nanoTime();
         interruption = null;
         Result result;
         try {
             result = recorded.execute(
-                    statement,
-                    parsed,
-                    budget,
-                    () -> isInterrupted(statement, step, startNanos, timeoutMillis));
+                    statement, parsed, budget, () -> isInterrupted(statement, step, startNanos, timeoutMillis));
         } catch (SqlFailure e) {
             if (yielded) {
                 throw new Suspended();
@@ -118,7 +138,11 @@ final class StepRunner {
             }
             throw interruption != null ? interruption : e;
         }
-        if (shares && interactive && result.getRowsCount() > 0 && recorded.hasWritten() && workspace.isSchemaVolatile()) {
+        if (shares
+                && interactive
+                && result.getRowsCount() > 0
+                && recorded.hasWritten()
+                && workspace.isSchemaVolatile()) {
             throw new Suspended();
         }
         return result;
@@ -145,5 +169,4 @@ final class StepRunner {
         }
         return yielded || interruption != null;
     }
-
 }

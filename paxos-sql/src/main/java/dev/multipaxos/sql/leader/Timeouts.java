@@ -1,5 +1,7 @@
 package dev.multipaxos.sql.leader;
 
+import java.time.Duration;
+
 /**
  * The leader's time limits.
  *

@@ -1,5 +1,11 @@
 package dev.multipaxos.sql.leader;
 
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.session.History;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.text.ParsedStatement;
+import org.jspecify.annotations.Nullable;
+
 /** A transaction that waits for the write lock or holds it. Guarded by the sequencer's mutex. */
 final class Transaction {
     final Write first;
@@ -35,7 +41,9 @@ final class Transaction {
         try {
             return pending != null
                     && pending.write.getStatementsCount() > 0
-                    && ParsedStatement.of(pending.write.getStatements(0).getSql()).kind().changesSchema();
+                    && ParsedStatement.of(pending.write.getStatements(0).getSql())
+                            .kind()
+                            .changesSchema();
         } catch (SqlFailure e) {
             return false; // The failure is reported when the statement runs.
         }

@@ -1,5 +1,8 @@
 package dev.multipaxos.sql.machine;
 
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
 /** Lets callers wait until this member has applied a batch. Thread-safe. */
 final class AppliedBatches {
     private volatile long last = -1;

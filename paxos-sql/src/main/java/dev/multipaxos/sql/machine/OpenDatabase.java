@@ -1,10 +1,28 @@
 package dev.multipaxos.sql.machine;
 
+import dev.multipaxos.sql.certified.CertifiedDatabase;
+import dev.multipaxos.sql.effects.EffectApplier;
+import dev.multipaxos.sql.effects.FormatUpgrade;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SqlFunctions;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.store.CrashPoints;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The writing connection to one database file, in one command format. Exactly one of {@code certified} and {@code
  * applier} is set.
  */
-record OpenDatabase(Path file, StatementCache statements, String engine, @Nullable CertifiedDatabase certified, @Nullable EffectApplier applier)
+record OpenDatabase(
+        Path file,
+        StatementCache statements,
+        String engine,
+        @Nullable CertifiedDatabase certified,
+        @Nullable EffectApplier applier)
         implements AutoCloseable {
 
     /**
@@ -26,7 +44,8 @@ record OpenDatabase(Path file, StatementCache statements, String engine, @Nullab
                         + " restart this member with the later version");
             }
             return format == 1
-                    ? new OpenDatabase(file, statements, engine, new CertifiedDatabase(connection, file, crashPoints), null)
+                    ? new OpenDatabase(
+                            file, statements, engine, new CertifiedDatabase(connection, file, crashPoints), null)
                     : new OpenDatabase(file, statements, engine, null, new EffectApplier(connection));
         } catch (SQLException | IOException | RuntimeException e) {
             connection.close();

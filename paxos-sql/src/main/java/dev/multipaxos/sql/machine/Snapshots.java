@@ -1,6 +1,27 @@
 package dev.multipaxos.sql.machine;
 
 import dev.multipaxos.DurableStateMachine.Entry;
+import dev.multipaxos.sql.certified.Dump;
+import dev.multipaxos.sql.effects.FormatUpgrade;
+import dev.multipaxos.sql.proto.SqlProto.DumpHead;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SqlFunctions;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.store.DatabaseFiles;
+import dev.multipaxos.sql.store.LibraryTables;
+import dev.multipaxos.sql.store.Readers;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.core.DB;
 
 /**
  * Writes snapshots, and creates database files from them. A database of command format 2 is copied page by page, which
@@ -26,7 +47,11 @@ final class Snapshots {
                 throw DB.newSQLException(code, "cannot copy it to " + copy);
             }
             reader.close();
-            DumpHead.newBuilder().setFormat(FILE_FORMAT).setFileBytes(Files.size(copy)).build().writeDelimitedTo(out);
+            DumpHead.newBuilder()
+                    .setFormat(FILE_FORMAT)
+                    .setFileBytes(Files.size(copy))
+                    .build()
+                    .writeDelimitedTo(out);
             Files.copy(copy, out);
         } finally {
             files.discard(copy);
@@ -40,7 +65,8 @@ final class Snapshots {
      */
     static void create(Path file, long slot, List<Entry> entries, @Nullable InputStream snapshot)
             throws IOException, SQLException {
-        InputStream in = snapshot == null ? InputStream.nullInputStream() : new BufferedInputStream(snapshot, BUFFER_BYTES);
+        InputStream in =
+                snapshot == null ? InputStream.nullInputStream() : new BufferedInputStream(snapshot, BUFFER_BYTES);
         DumpHead head = snapshot == null ? null : head(in);
         boolean isFile = head != null && head.getFormat() == FILE_FORMAT;
         if (head != null && isFile && Files.copy(in, file) != head.getFileBytes()) {

@@ -1,7 +1,44 @@
 package dev.multipaxos.sql.machine;
 
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.Snapshot;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.service.RequestService;
+import dev.multipaxos.service.ServiceLink;
+import dev.multipaxos.sql.certified.CertifiedDatabase;
+import dev.multipaxos.sql.effects.EffectApplier;
+import dev.multipaxos.sql.effects.FormatUpgrade;
+import dev.multipaxos.sql.effects.RowDigest;
+import dev.multipaxos.sql.leader.Cluster;
+import dev.multipaxos.sql.leader.Sequencer;
+import dev.multipaxos.sql.leader.Timeouts;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Batch;
+import dev.multipaxos.sql.proto.SqlProto.Chunk;
+import dev.multipaxos.sql.proto.SqlProto.Rehearse;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.server.MemberServer;
+import dev.multipaxos.sql.session.Endpoint;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.TemporaryFiles;
+import dev.multipaxos.sql.store.Checkpoints;
+import dev.multipaxos.sql.store.CrashPoints;
+import dev.multipaxos.sql.store.DatabaseFiles;
+import dev.multipaxos.sql.store.LibraryTables;
+import dev.multipaxos.sql.store.Readers;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The database of one member. A SQLite transaction holds one or more complete slots, with the last slot's number and the
@@ -13,7 +50,10 @@ import java.util.regex.Pattern;
  * <p>The methods of the state machine run on the apply thread. {@link #close} is called after all others.
  */
 public final class SqlStateMachine
-        implements DurableStateMachine<Request, Answer>, RequestService<Request, Answer>, MemberServer.Database, AutoCloseable {
+        implements DurableStateMachine<Request, Answer>,
+                RequestService<Request, Answer>,
+                MemberServer.Database,
+                AutoCloseable {
     private static final Pattern APPLY_THREAD = Pattern.compile("paxos-[0-9]+-apply");
 
     private final DatabaseFiles files;
@@ -179,8 +219,13 @@ public final class SqlStateMachine
                 case CHUNK -> storeChunk(at, command.getChunk());
                 case UPGRADE -> upgrade(at);
                 case COMMIT, MIGRATE ->
-                    command.getCommit().hasBatch() ? applyBatch(at, command.getCommit().getBatch()) : certify(at, command);
-                case REHEARSE, CALL, KIND_NOT_SET -> Answer.newBuilder().setRefused("this is a question, and no command").build();
+                    command.getCommit().hasBatch()
+                            ? applyBatch(at, command.getCommit().getBatch())
+                            : certify(at, command);
+                case REHEARSE, CALL, KIND_NOT_SET ->
+                    Answer.newBuilder()
+                            .setRefused("this is a question, and no command")
+                            .build();
             };
         } catch (SQLException e) {
             throw failed(e);
@@ -196,7 +241,9 @@ public final class SqlStateMachine
         write(database());
         String problem = applier.apply(batch, at.logTime().toEpochMilli(), alone);
         crashPoints.reached("a batch is applied");
-        return problem == null ? committed(at) : Answer.newBuilder().setRefused(problem).build();
+        return problem == null
+                ? committed(at)
+                : Answer.newBuilder().setRefused(problem).build();
     }
 
     private Answer storeChunk(Context at, Chunk chunk) throws SQLException {
@@ -308,7 +355,9 @@ public final class SqlStateMachine
     @Override
     public Answer query(Context at, Request query) {
         if (!query.hasRehearse()) {
-            return Answer.newBuilder().setRefused("a command was sent as a query").build();
+            return Answer.newBuilder()
+                    .setRefused("a command was sent as a query")
+                    .build();
         }
         Rehearse batch = query.getRehearse();
         CertifiedDatabase certified = database().certified();
@@ -327,7 +376,8 @@ public final class SqlStateMachine
      *
      * @return the outcome; null if the database has been upgraded, or is new and about to be upgraded
      */
-    public <T extends @Nullable Object> CertifiedDatabase.@Nullable Rehearsed<T> rehearse(CertifiedDatabase.Work<T> work) {
+    public <T extends @Nullable Object> CertifiedDatabase.@Nullable Rehearsed<T> rehearse(
+            CertifiedDatabase.Work<T> work) {
         CertifiedDatabase certified = database().certified();
         try {
             return certified == null || certified.isNew() ? null : certified.rehearse(slot, false, work);

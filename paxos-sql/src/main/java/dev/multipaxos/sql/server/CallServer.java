@@ -1,5 +1,33 @@
 package dev.multipaxos.sql.server;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.multipaxos.service.RequestService;
+import dev.multipaxos.service.ServiceLink;
+import dev.multipaxos.sql.leader.Step;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Call;
+import dev.multipaxos.sql.proto.SqlProto.CallResponse;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Read;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.sqlite.SqlLimits;
+import dev.multipaxos.sql.store.Readers;
+import dev.multipaxos.sql.store.Threads;
+import java.security.SecureRandom;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Receives the calls of other processes. It reassembles large requests, executes each call once however often it
  * arrives, and responds within {@link #POLL_NANOS}, so that callers do not mistake a long wait for a failed member.
@@ -11,7 +39,8 @@ final class CallServer implements AutoCloseable {
     private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long KEEP_LARGE_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int PART_BYTES = 512 << 10;
-    private static final long UPLOAD_BYTES_MAX = Math.max(SqlLimits.REQUEST_BYTES, Runtime.getRuntime().maxMemory() / 4);
+    private static final long UPLOAD_BYTES_MAX =
+            Math.max(SqlLimits.REQUEST_BYTES, Runtime.getRuntime().maxMemory() / 4);
 
     /** Executes complete requests. No method may block. */
     interface Handler {
@@ -46,7 +75,8 @@ final class CallServer implements AutoCloseable {
         } else if (call.getServer() != id) {
             respond(responder, CallResponse.newBuilder().setStatus(CallResponse.Status.UNKNOWN));
         } else {
-            (known != null ? known : callers.computeIfAbsent(call.getCaller(), unused -> new Caller())).serve(call, responder);
+            (known != null ? known : callers.computeIfAbsent(call.getCaller(), unused -> new Caller()))
+                    .serve(call, responder);
         }
     }
 
@@ -97,7 +127,9 @@ final class CallServer implements AutoCloseable {
             if (call.getNumber() > number && call.getRequestOffset() == 0 && !removed) {
                 begin(call.getNumber());
             }
-            if (call.getNumber() != number || removed || (started ? !running && response == null : call.getRequestOffset() > upload.size())) {
+            if (call.getNumber() != number
+                    || removed
+                    || (started ? !running && response == null : call.getRequestOffset() > upload.size())) {
                 respond(responder, CallResponse.newBuilder().setStatus(CallResponse.Status.UNKNOWN));
                 return;
             }
@@ -136,8 +168,10 @@ final class CallServer implements AutoCloseable {
             if (refusal != null) {
                 reject(Failure.Kind.DENIED, refusal);
             } else if (tooMuch || call.getRequestBytes() > SqlLimits.REQUEST_BYTES) {
-                reject(Failure.Kind.TOO_LARGE, "the member is receiving more than " + UPLOAD_BYTES_MAX
-                        + " bytes of large requests at once: try again later, or give it a larger heap (-Xmx)");
+                reject(
+                        Failure.Kind.TOO_LARGE,
+                        "the member is receiving more than " + UPLOAD_BYTES_MAX
+                                + " bytes of large requests at once: try again later, or give it a larger heap (-Xmx)");
             } else if (isLast) {
                 try {
                     start(call.getWrite());

@@ -1,5 +1,43 @@
 package dev.multipaxos.sql.server;
 
+import dev.multipaxos.Consistency;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.service.RequestService;
+import dev.multipaxos.sql.leader.Cluster;
+import dev.multipaxos.sql.leader.Sequencer;
+import dev.multipaxos.sql.leader.Step;
+import dev.multipaxos.sql.leader.Timeouts;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Batch;
+import dev.multipaxos.sql.proto.SqlProto.Call;
+import dev.multipaxos.sql.proto.SqlProto.Commit;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Read;
+import dev.multipaxos.sql.proto.SqlProto.Rehearse;
+import dev.multipaxos.sql.proto.SqlProto.Rehearsed;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.session.Endpoint;
+import dev.multipaxos.sql.session.Futures;
+import dev.multipaxos.sql.session.RemoteChannel;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.sqlite.SqlLimits;
+import dev.multipaxos.sql.store.Readers;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Serves the sessions of this process and the calls of other processes on one member. Writes go to the sequencer, here
  * or on the leader. Reads run on reader connections: local ones on the caller's thread, and remote ones on a pool.
@@ -34,11 +72,12 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         this.sequencer = sequencer;
         this.timeouts = timeouts;
         toLeader = new RemoteChannel.Link(request -> cluster.link().callLeader(request, retryTimeout()));
-        pool = new ThreadPoolExecutor(READ_THREADS, READ_THREADS, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-            Thread thread = new Thread(task, "paxos-sql-read");
-            thread.setDaemon(true);
-            return thread;
-        });
+        pool = new ThreadPoolExecutor(
+                READ_THREADS, READ_THREADS, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+                    Thread thread = new Thread(task, "paxos-sql-read");
+                    thread.setDaemon(true);
+                    return thread;
+                });
         pool.allowCoreThreadTimeOut(true);
         calls = new CallServer(new RemoteCalls(), cluster.link());
     }
@@ -93,7 +132,11 @@ public final class MemberServer implements Endpoint, AutoCloseable {
                 .setCaller(ThreadLocalRandom.current().nextLong())
                 .setTransaction(1)
                 .setLockTimeoutMillis(retryTimeout().toMillis());
-        Step step = new Step(write.addAllStatements(request.getStatementsList()).setEnd(Write.End.COMMIT).build(), true);
+        Step step = new Step(
+                write.addAllStatements(request.getStatementsList())
+                        .setEnd(Write.End.COMMIT)
+                        .build(),
+                true);
         sequencer.submit(step, false);
         CompletableFuture<?> unused = step.response().thenAccept(response -> {
             if (response.getStatus() == Response.Status.OK) {
@@ -107,9 +150,12 @@ public final class MemberServer implements Endpoint, AutoCloseable {
     private Response readAll(Rehearse request, ReadServer.SharedSnapshot snapshot) {
         Response.Builder all = Response.newBuilder();
         long bytes = 0;
-        try (ReadServer reads = new ReadServer(consistency -> snapshot, retryTimeout().toMillis())) {
+        try (ReadServer reads =
+                new ReadServer(consistency -> snapshot, retryTimeout().toMillis())) {
             for (Statement statement : request.getStatementsList()) {
-                Read.Builder read = Read.newBuilder().setConsistency(Consistency.LOCAL.name()).setCursor(1);
+                Read.Builder read = Read.newBuilder()
+                        .setConsistency(Consistency.LOCAL.name())
+                        .setCursor(1);
                 read.setSnapshot(all.getResultsCount() == 0 ? Read.Snapshot.BEGIN : Read.Snapshot.CONTINUE);
                 Result.Builder result = all.addResultsBuilder();
                 Response page;
@@ -117,9 +163,13 @@ public final class MemberServer implements Endpoint, AutoCloseable {
                 do {
                     page = reads.read(read.setPosition(result.getRowsCount()).build(), () -> closed);
                     if (page.getResultsCount() == 0) {
-                        return page.hasFailure() ? page : SqlFailure.refused("the member is closing").toResponse();
+                        return page.hasFailure()
+                                ? page
+                                : SqlFailure.refused("the member is closing").toResponse();
                     }
-                    bytes += page.getResults(0).getRowsList().stream().mapToLong(Row::getSerializedSize).sum();
+                    bytes += page.getResults(0).getRowsList().stream()
+                            .mapToLong(Row::getSerializedSize)
+                            .sum();
                     if (bytes > SqlLimits.RECEIPT_BYTES) {
                         return SqlFailure.refused("the batch returns more than " + SqlLimits.RECEIPT_BYTES
                                         + " bytes of rows: fetch fewer at a time, or upgrade the client")
@@ -139,7 +189,10 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         }
         Rehearsed.Builder rehearsed = Rehearsed.newBuilder().addAllResults(response.getResultsList());
         return Answer.newBuilder()
-                .setRehearsed(toPropose == null ? rehearsed : rehearsed.setCommit(Commit.newBuilder().setBatch(toPropose)))
+                .setRehearsed(
+                        toPropose == null
+                                ? rehearsed
+                                : rehearsed.setCommit(Commit.newBuilder().setBatch(toPropose)))
                 .build();
     }
 
@@ -160,19 +213,26 @@ public final class MemberServer implements Endpoint, AutoCloseable {
 
         @Override
         public ReadServer newReadServer() {
-            return new ReadServer(MemberServer.this::snapshot, timeouts.statement().toMillis());
+            return new ReadServer(
+                    MemberServer.this::snapshot, timeouts.statement().toMillis());
         }
 
         @Override
         public CompletableFuture<Response> read(ReadServer reads, Read read, BooleanSupplier cancelled) {
-            return CompletableFuture.supplyAsync(() -> reads.read(read, cancelled), pool).exceptionally(failure -> {
-                if (failure.getCause() instanceof PaxosException) { // The caller tries again, perhaps elsewhere.
-                    return Response.newBuilder().setStatus(Response.Status.LOST).build();
-                }
-                LOG.warn("cannot execute a client's query", failure);
-                return new SqlFailure(Failure.Kind.FAILED, "the member cannot execute the query: " + failure.getCause())
-                        .toResponse();
-            });
+            return CompletableFuture.supplyAsync(() -> reads.read(read, cancelled), pool)
+                    .exceptionally(failure -> {
+                        if (failure.getCause()
+                                instanceof PaxosException) { // The caller tries again, perhaps elsewhere.
+                            return Response.newBuilder()
+                                    .setStatus(Response.Status.LOST)
+                                    .build();
+                        }
+                        LOG.warn("cannot execute a client's query", failure);
+                        return new SqlFailure(
+                                        Failure.Kind.FAILED,
+                                        "the member cannot execute the query: " + failure.getCause())
+                                .toResponse();
+                    });
         }
     }
 

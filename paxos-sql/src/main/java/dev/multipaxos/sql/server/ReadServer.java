@@ -1,6 +1,31 @@
 package dev.multipaxos.sql.server;
 
+import dev.multipaxos.Consistency;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Read;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.proto.SqlProto.Settings;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.HeapBudget;
+import dev.multipaxos.sql.sqlite.Prepared;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.store.Readers;
+import dev.multipaxos.sql.store.ReadingConnection;
+import dev.multipaxos.sql.text.ParsedStatement;
+import dev.multipaxos.sql.text.SqlText;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Executes the reads of one caller on reader connections, and holds its snapshot and cursors. The reads run on the
@@ -10,7 +35,8 @@ final class ReadServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReadServer.class);
     private static final int PAGE_BYTES = 256 << 10;
     private static final int CURSORS_MAX = 256;
-    private static final Response LOST = Response.newBuilder().setStatus(Response.Status.LOST).build();
+    private static final Response LOST =
+            Response.newBuilder().setStatus(Response.Status.LOST).build();
 
     /** A snapshot, which is released when its transaction and all its cursors have ended. */
     static final class SharedSnapshot {
@@ -103,14 +129,17 @@ final class ReadServer implements AutoCloseable {
             return LOST;
         }
         ParsedStatement parsed = ParsedStatement.of(statement.getSql());
-        if (parsed.kind() != ParsedStatement.Kind.QUERY && !(statement.getDescribeOnly() && parsed.kind().changesRows())) {
+        if (parsed.kind() != ParsedStatement.Kind.QUERY
+                && !(statement.getDescribeOnly() && parsed.kind().changesRows())) {
             throw new SqlFailure(
                     Failure.Kind.READ_ONLY,
-                    "the statement writes, but only reads are allowed here (" + SqlText.shown(statement.getSql()) + ")");
+                    "the statement writes, but only reads are allowed here (" + SqlText.shown(statement.getSql())
+                            + ")");
         } else if (cursors.size() >= CURSORS_MAX) {
             throw new SqlFailure(
                     Failure.Kind.TOO_LARGE,
-                    "the connection has " + CURSORS_MAX + " result sets with unread rows: close those that it does not need");
+                    "the connection has " + CURSORS_MAX
+                            + " result sets with unread rows: close those that it does not need");
         }
         SharedSnapshot used = snapshot;
         if (used == null || read.getSnapshot() == Read.Snapshot.OWN) {
@@ -142,9 +171,12 @@ final class ReadServer implements AutoCloseable {
         try {
             heap.limitValues(connection);
             Result.Builder page = isFirst ? cursor.query.check(statement).toBuilder() : Result.newBuilder();
-            boolean more = !isFirst || (!statement.getDescribeOnly() && cursor.query.start(statement.getArgumentsList()));
+            boolean more =
+                    !isFirst || (!statement.getDescribeOnly() && cursor.query.start(statement.getArgumentsList()));
             int rowsMax = read.getFetchSize() > 0 ? read.getFetchSize() : Integer.MAX_VALUE;
-            for (long bytes = 0; more && bytes < PAGE_BYTES && page.getRowsCount() < rowsMax; more = cursor.query.next()) {
+            for (long bytes = 0;
+                    more && bytes < PAGE_BYTES && page.getRowsCount() < rowsMax;
+                    more = cursor.query.next()) {
                 if (!statement.getDiscardRows()) {
                     Row row = cursor.query.row(heap);
                     bytes += row.getSerializedSize() + 8L * row.getCellsCount();

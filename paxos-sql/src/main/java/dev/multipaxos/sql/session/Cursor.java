@@ -1,5 +1,13 @@
 package dev.multipaxos.sql.session;
 
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.HeapBudget;
+import java.util.Collections;
+import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
+
 /** The result of a statement. The rows of a query on a snapshot are fetched page by page. */
 public final class Cursor implements AutoCloseable {
 
@@ -34,8 +42,13 @@ public final class Cursor implements AutoCloseable {
         return head;
     }
 
-    boolean hasMorePages() {
+    public boolean hasMorePages() {
         return pages != null;
+    }
+
+    /** {@return whether {@link #next} has to fetch a page} */
+    public boolean needsFetch() {
+        return pages != null && !page.hasNext();
     }
 
     /** Sets the most rows of each further page; 0 for as many as fit. */

@@ -1,5 +1,10 @@
 package dev.multipaxos.sql.session;
 
+import dev.multipaxos.sql.proto.SqlProto.Read;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import java.time.Duration;
+
 /** Executes requests for sessions: in this process if it is a member, and otherwise over the network. */
 public interface Endpoint {
 

@@ -1,5 +1,9 @@
 package dev.multipaxos.sql.session;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
 /** Waits for the futures of a node or client. */
 public final class Futures {
     private Futures() {}

@@ -1,6 +1,16 @@
 package dev.multipaxos.sql.session;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.text.SqlText;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * The statements of a transaction so far, each with the digest of the outcome that its caller has seen. If a replay on
@@ -26,7 +36,8 @@ public final class History {
         seen.add(
                 small
                         ? new Seen(statement, outcome)
-                        : new Seen(statement.toBuilder().setSeen(digest(outcome)).build(), Result.getDefaultInstance()));
+                        : new Seen(
+                                statement.toBuilder().setSeen(digest(outcome)).build(), Result.getDefaultInstance()));
         bytes += statement.getSerializedSize() + 64;
         if (bytes > BYTES_MAX) {
             discard();
@@ -47,7 +58,9 @@ public final class History {
     public List<Statement> replay() {
         return seen.stream()
                 .map(one -> one.statement().getSeen().isEmpty()
-                        ? one.statement().toBuilder().setSeen(digest(one.outcome())).build()
+                        ? one.statement().toBuilder()
+                                .setSeen(digest(one.outcome()))
+                                .build()
                         : one.statement())
                 .toList();
     }

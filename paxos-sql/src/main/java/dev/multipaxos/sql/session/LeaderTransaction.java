@@ -1,5 +1,16 @@
 package dev.multipaxos.sql.session;
 
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import java.time.Duration;
+import java.util.List;
+import org.slf4j.LoggerFactory;
+
 /**
  * The client side of a transaction that runs on the leader. If the leader loses the transaction, for example in a
  * failover, this class replays it from its {@link History}. The transaction's number stays the same, so it commits at
@@ -21,7 +32,9 @@ final class LeaderTransaction {
      */
     LeaderTransaction(Sessions.Caller caller, Write.Builder first, History history, Duration retryTimeout) {
         this.channel = caller.channel;
-        this.first = first.setCaller(caller.id).setTransaction(++caller.lastTransaction).build();
+        this.first = first.setCaller(caller.id)
+                .setTransaction(++caller.lastTransaction)
+                .build();
         this.history = history;
         this.retryTimeout = retryTimeout;
     }
@@ -84,7 +97,9 @@ final class LeaderTransaction {
             }
             if (response.getStatus() == Response.Status.OK) {
                 if (uncertain && response.getBatch() == 0) { // Only a receipt settles the outcome.
-                    throw unanswered(true, new PaxosException.Unavailable(response.getFailure().getMessage()));
+                    throw unanswered(
+                            true,
+                            new PaxosException.Unavailable(response.getFailure().getMessage()));
                 }
                 if (response.getFailure().getKind() == Failure.Kind.DISK_FULL) {
                     throw new PaxosException.DiskFull(response.getFailure().getMessage());
@@ -105,7 +120,8 @@ final class LeaderTransaction {
             return cause;
         }
         return mayHaveCommitted
-                ? new PaxosException.OutcomeUnknown("the transaction may or may not have committed: " + cause.getMessage())
+                ? new PaxosException.OutcomeUnknown(
+                        "the transaction may or may not have committed: " + cause.getMessage())
                 : new PaxosException.Unavailable("the transaction had no effect: " + cause.getMessage());
     }
 

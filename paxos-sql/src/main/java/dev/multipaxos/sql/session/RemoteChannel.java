@@ -1,12 +1,29 @@
 package dev.multipaxos.sql.session;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.multipaxos.Consistency;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Call;
+import dev.multipaxos.sql.proto.SqlProto.CallResponse;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Read;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.sqlite.SqlLimits;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Sends a caller's requests to another process, in parts that fit into a frame, and polls for the responses. */
 public final class RemoteChannel implements Endpoint.Channel {
     private static final int PART_BYTES = 256 << 10;
-    private static final Response LOST = Response.newBuilder().setStatus(Response.Status.LOST).build();
-    private static final Response UNKNOWN = Response.newBuilder().setStatus(Response.Status.UNKNOWN).build();
+    private static final Response LOST =
+            Response.newBuilder().setStatus(Response.Status.LOST).build();
+    private static final Response UNKNOWN =
+            Response.newBuilder().setStatus(Response.Status.UNKNOWN).build();
 
     /** The connection to the leader, which all callers of a process share. */
     public static final class Link {
@@ -65,7 +82,9 @@ public final class RemoteChannel implements Endpoint.Channel {
             boolean mayExecute = call.getWrite() && call.getServer() != 0 && to == request.size();
             CallResponse part;
             try {
-                part = Futures.await(link.send.apply(Request.newBuilder().setCall(call).build())).getCall();
+                part = Futures.await(link.send.apply(
+                                Request.newBuilder().setCall(call).build()))
+                        .getCall();
             } catch (IllegalArgumentException | PaxosException.NotExecuted e) {
                 if (to - sent < 2) {
                     throw e;
@@ -93,14 +112,16 @@ public final class RemoteChannel implements Endpoint.Channel {
     }
 
     private static PaxosException failed(PaxosException e, boolean mayExecute, boolean wasReceived) {
-        if (e instanceof PaxosException.QueryFailed && String.valueOf(e.getMessage()).contains("later version")) {
+        if (e instanceof PaxosException.QueryFailed
+                && String.valueOf(e.getMessage()).contains("later version")) {
             throw SqlFailure.notUpgraded().rolledBack();
         } else if (!mayExecute || e.mayHaveBeenApplied() || (e instanceof PaxosException.QueryFailed && !wasReceived)) {
             return e;
         }
         return e instanceof PaxosException.NodeStopped
                 ? new PaxosException.NodeStopped(String.valueOf(e.getMessage()), e.getCause(), true)
-                : new PaxosException.OutcomeUnknown("the leader has not responded to the transaction: " + e.getMessage());
+                : new PaxosException.OutcomeUnknown(
+                        "the leader has not responded to the transaction: " + e.getMessage());
     }
 
     private static Response decoded(ByteString response) {
@@ -113,9 +134,11 @@ public final class RemoteChannel implements Endpoint.Channel {
 
     @Override
     public void cancel() {
-        Call.Builder cancel = Call.newBuilder().setCaller(caller).setNumber(number).setServer(link.server);
+        Call.Builder cancel =
+                Call.newBuilder().setCaller(caller).setNumber(number).setServer(link.server);
         // If this request is lost, the statement runs until its timeout.
-        CompletableFuture<?> unused =
-                link.send.apply(Request.newBuilder().setCall(cancel.setCancel(true).setAnyMember(true)).build());
+        CompletableFuture<?> unused = link.send.apply(Request.newBuilder()
+                .setCall(cancel.setCancel(true).setAnyMember(true))
+                .build());
     }
 }

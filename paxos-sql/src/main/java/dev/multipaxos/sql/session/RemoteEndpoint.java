@@ -1,6 +1,10 @@
 package dev.multipaxos.sql.session;
 
+import dev.multipaxos.Consistency;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.transport.netty.PaxosClient;
+import java.time.Duration;
 
 /** The endpoint of a process that is not a member. */
 public final class RemoteEndpoint implements Endpoint {

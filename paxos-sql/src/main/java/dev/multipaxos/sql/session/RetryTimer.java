@@ -1,6 +1,9 @@
 package dev.multipaxos.sql.session;
 
 import dev.multipaxos.retry.Backoff;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /** Paces the retries of one request. The timeout starts at the first failure, because a request may take long. */
 final class RetryTimer {

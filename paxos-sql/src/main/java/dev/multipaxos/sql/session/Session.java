@@ -1,6 +1,25 @@
 package dev.multipaxos.sql.session;
 
+import dev.multipaxos.Consistency;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Read;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.proto.SqlProto.Settings;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.proto.SqlProto.Write;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.text.ParsedStatement;
 import dev.multipaxos.sql.text.ParsedStatement.Kind;
+import dev.multipaxos.sql.text.Pragmas;
+import dev.multipaxos.sql.text.SqlText;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one logical connection: its settings and its current transaction. A session routes each statement to a
@@ -309,7 +328,8 @@ public final class Session implements AutoCloseable {
         for (int i = 0; i < results.size(); i++) {
             Result result = results.get(i);
             if (result.hasLastRowid()) {
-                settings = settings.toBuilder().setLastRowid(result.getLastRowid()).build();
+                settings =
+                        settings.toBuilder().setLastRowid(result.getLastRowid()).build();
             }
             if (result.getChanged() != settings.getChanges()
                     && ParsedStatement.of(statements.get(i).getSql()).kind().changesRows()) {
@@ -412,7 +432,8 @@ public final class Session implements AutoCloseable {
             try {
                 ending.onLeader.step(List.of(), Write.End.ROLLBACK);
             } catch (SqlFailure e) {
-                if (e.kind() != Failure.Kind.IDLE) { // Only a transaction that started on committed state can stay idle.
+                if (e.kind()
+                        != Failure.Kind.IDLE) { // Only a transaction that started on committed state can stay idle.
                     throw e;
                 }
             }
@@ -429,7 +450,9 @@ public final class Session implements AutoCloseable {
     /** Checks that the cluster responds, outside any transaction. */
     public void ping() {
         checkOpen();
-        reads.query(read(Statement.newBuilder().setSql("SELECT 1").setQuery(true).build(), 0)).close();
+        reads.query(read(
+                        Statement.newBuilder().setSql("SELECT 1").setQuery(true).build(), 0))
+                .close();
     }
 
     /** Cancels the statement that is running or waiting for the lock, if any. Any thread may call this. */

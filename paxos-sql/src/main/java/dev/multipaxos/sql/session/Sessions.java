@@ -1,5 +1,9 @@
 package dev.multipaxos.sql.session;
 
+import java.security.SecureRandom;
+import java.util.Deque;
+import java.util.concurrent.ConcurrentLinkedDeque;
+
 /**
  * Opens sessions on an endpoint. Thread-safe. The database stores one receipt for each caller id, so the id of a closed
  * session is used again.

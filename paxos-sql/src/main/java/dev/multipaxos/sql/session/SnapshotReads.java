@@ -1,5 +1,18 @@
 package dev.multipaxos.sql.session;
 
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Read;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** The client side of a session's reads, which run on snapshots and take no lock. */
 final class SnapshotReads {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReads.class);

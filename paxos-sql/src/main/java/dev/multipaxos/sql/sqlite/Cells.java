@@ -1,6 +1,7 @@
 package dev.multipaxos.sql.sqlite;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
 import java.nio.ByteBuffer;

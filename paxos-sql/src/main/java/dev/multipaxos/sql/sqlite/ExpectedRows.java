@@ -1,5 +1,10 @@
 package dev.multipaxos.sql.sqlite;
 
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.text.SqlText;
+
 /** Enforces {@code SqlBatch.expectRows}. */
 public final class ExpectedRows {
     private ExpectedRows() {}

@@ -1,6 +1,22 @@
 package dev.multipaxos.sql.sqlite;
 
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.text.SqlText;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
 import org.sqlite.core.Codes;
+import org.sqlite.core.CoreStatement;
+import org.sqlite.core.DB;
 
 /**
  * A prepared statement that exchanges {@link Cell}s with SQLite. It uses the driver's low-level interface, which reads
@@ -149,13 +165,12 @@ public final class Prepared implements AutoCloseable {
             Row.Builder row = Row.newBuilder();
             for (int i = 0, count = db.column_count(pointer); i < count; i++) {
                 int type = db.column_type(pointer, i);
-                Cell cell =
-                        switch (type) {
-                            case Codes.SQLITE_INTEGER -> Cells.of(db.column_long(pointer, i));
-                            case Codes.SQLITE_FLOAT -> Cells.of(db.column_double(pointer, i));
-                            case Codes.SQLITE_NULL -> Cells.NULL;
-                            default -> Cells.ofBytes(db.column_blob(pointer, i), type == Codes.SQLITE_TEXT);
-                        };
+                Cell cell = switch (type) {
+                    case Codes.SQLITE_INTEGER -> Cells.of(db.column_long(pointer, i));
+                    case Codes.SQLITE_FLOAT -> Cells.of(db.column_double(pointer, i));
+                    case Codes.SQLITE_NULL -> Cells.NULL;
+                    default -> Cells.ofBytes(db.column_blob(pointer, i), type == Codes.SQLITE_TEXT);
+                };
                 if (heap != null) {
                     heap.addValue(cell);
                 }

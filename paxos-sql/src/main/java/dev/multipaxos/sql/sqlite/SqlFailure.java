@@ -1,5 +1,13 @@
 package dev.multipaxos.sql.sqlite;
 
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Response;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.text.SqlText;
+import java.sql.SQLException;
+import java.util.List;
+import org.sqlite.SQLiteException;
+
 /** A statement or transaction failed. The Java API and the JDBC driver translate this into their own exceptions. */
 public final class SqlFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -28,15 +36,17 @@ public final class SqlFailure extends RuntimeException {
     public static SqlFailure timedOut(String sql, long millis) {
         return new SqlFailure(
                 Failure.Kind.TIMEOUT,
-                "the statement did not finish within " + millis + " ms: add an index if one is missing, or raise the query"
+                "the statement did not finish within " + millis
+                        + " ms: add an index if one is missing, or raise the query"
                         + " timeout or SqlDatabase.Builder.statementTimeout (" + SqlText.shown(sql) + ")");
     }
 
     /** {@return the failure of a request that needs command format 2, before the cluster has switched to it} */
     public static SqlFailure notUpgraded() {
-        return refused("this request needs every member to run the current version of paxos-sql, and some member runs an"
-                + " earlier version or has not been reachable since the upgrade. Nothing has taken effect. Finish the"
-                + " rolling upgrade, and try again");
+        return refused(
+                "this request needs every member to run the current version of paxos-sql, and some member runs an"
+                        + " earlier version or has not been reachable since the upgrade. Nothing has taken effect. Finish the"
+                        + " rolling upgrade, and try again");
     }
 
     /** Converts the error that SQLite has reported for a statement. */

@@ -3,6 +3,7 @@ package dev.multipaxos.sql.sqlite;
 import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.function.LongSupplier;
 import org.sqlite.Function;
 
 /** The SQL functions that the library adds to SQLite. */

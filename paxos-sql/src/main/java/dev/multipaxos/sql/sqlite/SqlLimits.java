@@ -3,7 +3,8 @@ package dev.multipaxos.sql.sqlite;
 /** The size limits of statements and transactions. {@code docs/guide/sql.md} lists them. */
 public final class SqlLimits {
     /** The largest value or row that a transaction can read or write. */
-    public static final int VALUE_BYTES = (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16);
+    public static final int VALUE_BYTES =
+            (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16);
 
     /** The largest request to another process: the largest value, and room for the statement. */
     public static final int REQUEST_BYTES = 80 << 20;

@@ -1,5 +1,16 @@
 package dev.multipaxos.sql.sqlite;
 
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.sqlite.SQLiteConnection;
+import org.sqlite.core.DB;
+
 /** A connection with an LRU cache of its statements. Preparing a statement takes longer than running it. */
 public final class StatementCache {
     private static final int KEPT = 512;

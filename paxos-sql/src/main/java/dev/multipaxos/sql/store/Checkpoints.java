@@ -1,5 +1,6 @@
 package dev.multipaxos.sql.store;
 
+import dev.multipaxos.sql.sqlite.Connections;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;

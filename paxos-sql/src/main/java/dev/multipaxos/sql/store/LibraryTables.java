@@ -2,6 +2,15 @@ package dev.multipaxos.sql.store;
 
 import dev.multipaxos.DurableStateMachine.Entry;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.function.Consumer;
 
 /** The tables in which a database stores its last slot and the library's entries. Both formats have them. */
 public final class LibraryTables {
@@ -10,8 +19,10 @@ public final class LibraryTables {
     /** Creates the tables of an empty database of format 1. */
     public static void create(Connection connection) throws SQLException {
         Connections.run(connection, "CREATE TABLE paxos_state(slot INTEGER NOT NULL)");
-        Connections.run(connection, "CREATE TABLE paxos_entry(key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID");
-        Connections.run(connection, "CREATE TABLE paxos_changed(name TEXT PRIMARY KEY, slot INTEGER NOT NULL) WITHOUT ROWID");
+        Connections.run(
+                connection, "CREATE TABLE paxos_entry(key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID");
+        Connections.run(
+                connection, "CREATE TABLE paxos_changed(name TEXT PRIMARY KEY, slot INTEGER NOT NULL) WITHOUT ROWID");
         Connections.run(
                 connection,
                 "CREATE TABLE paxos_migration(number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, statements BLOB NOT NULL)");

@@ -1,7 +1,9 @@
 package dev.multipaxos.sql.store;
 
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SqlFailure;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,5 +1,8 @@
 package dev.multipaxos.sql.store;
 
+import dev.multipaxos.sql.proto.SqlProto.Settings;
+import dev.multipaxos.sql.sqlite.HeapBudget;
+import dev.multipaxos.sql.sqlite.SqlFunctions;
 import java.nio.file.Path;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -8,6 +11,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.ProgressHandler;
 import org.sqlite.SQLiteConfig;

@@ -1,6 +1,12 @@
 package dev.multipaxos.sql.text;
 
+import com.google.protobuf.ByteString;
+import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.text.ParsedStatement.Kind;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * The scripts of a migration, prepared to run as one transaction. The scripts' own BEGIN and COMMIT statements are
@@ -30,12 +36,16 @@ public record MigrationScript(List<String> statements, boolean foreignKeysOff, B
                 ParsedStatement parsed = ParsedStatement.of(statement);
                 Kind kind = parsed.kind();
                 if (kind == Kind.ROLLBACK) {
-                    throw ParsedStatement.refused(statement, "the script ends a transaction with ROLLBACK. If it is the"
-                            + " output of .dump, the dump is incomplete");
+                    throw ParsedStatement.refused(
+                            statement,
+                            "the script ends a transaction with ROLLBACK. If it is the"
+                                    + " output of .dump, the dump is incomplete");
                 } else if (kind == Kind.BEGIN || kind == Kind.COMMIT) {
                     inTransaction = kind == Kind.BEGIN;
                 } else if (kind == Kind.SETTING && parsed.name().equals(Pragmas.FOREIGN_KEYS)) {
-                    off = inTransaction || parsed.value().isEmpty() ? off : parsed.value().equals("0");
+                    off = (inTransaction || parsed.value().isEmpty())
+                            ? off
+                            : parsed.value().equals("0");
                 } else {
                     statements.add(statement.text());
                     changesWhileOff |= off && kind.writes();
@@ -46,9 +56,11 @@ public record MigrationScript(List<String> statements, boolean foreignKeysOff, B
             }
         }
         if (changesWhileOff && needsForeignKeys != null) {
-            throw ParsedStatement.refused(needsForeignKeys, "a migration is one transaction, so it cannot run some"
-                    + " statements with foreign keys off and this one with foreign keys on: split it into two"
-                    + " migrations");
+            throw ParsedStatement.refused(
+                    needsForeignKeys,
+                    "a migration is one transaction, so it cannot run some"
+                            + " statements with foreign keys off and this one with foreign keys on: split it into two"
+                            + " migrations");
         }
         return new MigrationScript(statements, changesWhileOff, ByteString.copyFrom(digest.digest()));
     }

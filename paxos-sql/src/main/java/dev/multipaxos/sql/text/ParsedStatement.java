@@ -1,6 +1,13 @@
 package dev.multipaxos.sql.text;
 
+import dev.multipaxos.sql.sqlite.HeapBudget;
+import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.SqlText.Token;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * One statement, classified by what it does. Statements are classified before SQLite prepares them, because many
@@ -106,13 +113,13 @@ public record ParsedStatement(Kind kind, String text, String name, String value,
         }
         Kind kind = kind(statement);
         List<Token> tokens = statement.tokens();
-        String name =
-                switch (kind) {
-                    case SAVEPOINT, RELEASE, ROLLBACK_TO, DROP_TABLE -> tokens.get(tokens.size() - 1).text();
-                    case ALTER, DROP_COLUMN -> word(tokens, tableIndex(tokens));
-                    case BEGIN -> word(tokens, 1);
-                    default -> "";
-                };
+        String name = switch (kind) {
+            case SAVEPOINT, RELEASE, ROLLBACK_TO, DROP_TABLE ->
+                tokens.get(tokens.size() - 1).text();
+            case ALTER, DROP_COLUMN -> word(tokens, tableIndex(tokens));
+            case BEGIN -> word(tokens, 1);
+            default -> "";
+        };
         if (isReserved(name)) {
             throw reserved(statement, name);
         }
@@ -122,8 +129,10 @@ public record ParsedStatement(Kind kind, String text, String name, String value,
 
     private static void check(SqlText statement) {
         if (statement.text().indexOf('\0') >= 0) { // SQLite would ignore the rest, such as a WHERE clause.
-            throw refused(statement, "the statement contains a NUL character: pass such text as an argument, and save"
-                    + " scripts as UTF-8");
+            throw refused(
+                    statement,
+                    "the statement contains a NUL character: pass such text as an argument, and save"
+                            + " scripts as UTF-8");
         }
         List<Token> tokens = statement.tokens();
         for (int i = 1; i < tokens.size(); i++) {
@@ -158,8 +167,10 @@ public record ParsedStatement(Kind kind, String text, String name, String value,
             case "ATTACH", "DETACH" ->
                 throw refused(statement, "other database files cannot be attached, because they are not replicated");
             case "VACUUM" ->
-                throw refused(statement, "VACUUM is not supported, because it renumbers rows. SQLite reuses free"
-                        + " pages without it; export the database to get a compact copy");
+                throw refused(
+                        statement,
+                        "VACUUM is not supported, because it renumbers rows. SQLite reuses free"
+                                + " pages without it; export the database to get a compact copy");
             case "EXPLAIN" -> {
                 if (statement.has("PRAGMA")) {
                     throw refused(statement, "a pragma cannot be explained");
@@ -190,8 +201,10 @@ public record ParsedStatement(Kind kind, String text, String name, String value,
         if (word(tokens, 1).equals("temp")
                 || word(tokens, 1).equals("temporary")
                 || (word(tokens, name).equals("temp") && word(tokens, name + 1).equals("."))) {
-            throw refused(statement, "temporary tables, views and triggers are not supported, because they would exist"
-                    + " on one member only. Use WITH in a query, or an ordinary table");
+            throw refused(
+                    statement,
+                    "temporary tables, views and triggers are not supported, because they would exist"
+                            + " on one member only. Use WITH in a query, or an ordinary table");
         } else if (word(tokens, 1).equals("virtual")) {
             throw refused(statement, "virtual tables are not supported, because their changes cannot be captured");
         }
@@ -218,7 +231,8 @@ public record ParsedStatement(Kind kind, String text, String name, String value,
             if (token.kind() == SqlText.Kind.WORD) {
                 String word = word(tokens, i);
                 if (VOLATILE_WORDS.contains(word)
-                        || (CLOCK_FUNCTIONS.contains(word) && word(tokens, i + 2).equals(")"))) {
+                        || (CLOCK_FUNCTIONS.contains(word)
+                                && word(tokens, i + 2).equals(")"))) {
                     return true;
                 }
             } else if (token.text().equalsIgnoreCase("now") || token.text().equalsIgnoreCase("subsec")) {
@@ -235,7 +249,8 @@ public record ParsedStatement(Kind kind, String text, String name, String value,
 
     private static SqlFailure reserved(SqlText statement, String name) {
         return refused(
-                statement, "names that begin with " + RESERVED + " are reserved for the library: rename '" + name + "'");
+                statement,
+                "names that begin with " + RESERVED + " are reserved for the library: rename '" + name + "'");
     }
 
     static SqlFailure refused(SqlText statement, String why) {

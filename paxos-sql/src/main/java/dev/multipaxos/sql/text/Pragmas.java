@@ -1,7 +1,12 @@
 package dev.multipaxos.sql.text;
 
+import dev.multipaxos.sql.proto.SqlProto.Settings;
+import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.ParsedStatement.Kind;
 import dev.multipaxos.sql.text.SqlText.Token;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Classifies pragmas. Callers share SQLite connections, so no pragma may change a connection beyond a transaction. */
 public final class Pragmas {
@@ -15,8 +20,9 @@ public final class Pragmas {
     private static final Set<String> STORED = Set.of("user_version", "application_id");
 
     /** The pragmas that only read, even with an argument. */
-    private static final Set<String> QUERIES = names("table_info table_xinfo table_list index_list index_info index_xinfo"
-            + " foreign_key_list foreign_key_check integrity_check quick_check");
+    private static final Set<String> QUERIES =
+            names("table_info table_xinfo table_list index_list index_info index_xinfo"
+                    + " foreign_key_list foreign_key_check integrity_check quick_check");
 
     /** The pragmas that tune storage, which the library manages. A new value is ignored. */
     private static final Set<String> TUNING = names("journal_mode synchronous cache_size busy_timeout page_size"
@@ -44,7 +50,8 @@ public final class Pragmas {
                 .collect(Collectors.joining());
         boolean hasValue = tokens.size() > at + 1;
         if (SETTINGS.contains(name)) {
-            return new ParsedStatement(Kind.SETTING, statement.text(), name, hasValue ? flag(statement, value) : "", false);
+            return new ParsedStatement(
+                    Kind.SETTING, statement.text(), name, hasValue ? flag(statement, value) : "", false);
         } else if (STORED.contains(name) && hasValue) {
             if (!value.matches("[+-]?([0-9]{1,10}|0[xX][0-9a-fA-F]{1,8})")) {
                 throw ParsedStatement.refused(statement, name + " must be a 32-bit integer");
@@ -55,7 +62,8 @@ public final class Pragmas {
         } else if (!hasValue || QUERIES.contains(name)) {
             return query(statement.text());
         } else if (TUNING.contains(name)) { // Like SQLite, respond with the value that is in effect.
-            boolean responds = Set.of("journal_mode", "locking_mode", "busy_timeout", "mmap_size").contains(name);
+            boolean responds = Set.of("journal_mode", "locking_mode", "busy_timeout", "mmap_size")
+                    .contains(name);
             return query(responds ? "PRAGMA " + name : "PRAGMA shrink_memory");
         } else if (flag(statement, value).equals("0")
                 && Set.of("case_sensitive_like", "ignore_check_constraints", "writable_schema", "query_only")
@@ -90,8 +98,10 @@ public final class Pragmas {
         boolean on = pragma.value().equals("1");
         return switch (pragma.name()) {
             case FOREIGN_KEYS -> settings.toBuilder().setForeignKeysOff(!on).build();
-            case RECURSIVE_TRIGGERS -> settings.toBuilder().setRecursiveTriggers(on).build();
-            case LEGACY_ALTER_TABLE -> settings.toBuilder().setLegacyAlterTable(on).build();
+            case RECURSIVE_TRIGGERS ->
+                settings.toBuilder().setRecursiveTriggers(on).build();
+            case LEGACY_ALTER_TABLE ->
+                settings.toBuilder().setLegacyAlterTable(on).build();
             default -> settings;
         };
     }

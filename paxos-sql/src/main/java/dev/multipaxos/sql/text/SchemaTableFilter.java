@@ -1,6 +1,10 @@
 package dev.multipaxos.sql.text;
 
 import dev.multipaxos.sql.text.SqlText.Token;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Hides the library's tables from statements that read {@code sqlite_schema}. Migration tools would otherwise find a
@@ -23,8 +27,11 @@ final class SchemaTableFilter {
                 continue;
             }
             used.add(ParsedStatement.word(tokens, i));
-            if (i >= 2 && tokens.get(i - 1).isOther(".") && ParsedStatement.word(tokens, i - 2).equals("main")) {
-                text.append(statement.text(), copied, tokens.get(i - 2).offset()).append(' ');
+            if (i >= 2
+                    && tokens.get(i - 1).isOther(".")
+                    && ParsedStatement.word(tokens, i - 2).equals("main")) {
+                text.append(statement.text(), copied, tokens.get(i - 2).offset())
+                        .append(' ');
                 copied = token.offset();
             }
         }
