@@ -10,4 +10,7 @@ module dev.multipaxos.sql {
     requires org.xerial.sqlitejdbc;
 
     exports dev.multipaxos.sql;
+
+    provides java.sql.Driver with
+            dev.multipaxos.sql.SqlDriver;
 }

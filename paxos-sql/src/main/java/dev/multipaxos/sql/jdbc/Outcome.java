@@ -1,0 +1,54 @@
+package dev.multipaxos.sql.jdbc;
+
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.session.Cursor;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.text.ParsedStatement;
+import java.util.List;
+
+/**
+ * The result of one statement.
+ *
+ * @param returnsKeys whether the statement's rows are generated keys
+ * @param hasRows whether the caller receives a result set, and not an update count
+ */
+record Outcome(Script.Part part, Cursor cursor, boolean returnsKeys, boolean hasRows) {
+    /** The label of the generated key in sqlite-jdbc. */
+    static final String ROWID_LABEL = "last_insert_rowid()";
+
+    long changedRows() {
+        return part.kind().changesRows() ? cursor.head().getChanged() : 0;
+    }
+
+    static long changedRows(List<Outcome> outcomes) {
+        long sum = 0;
+        for (Outcome outcome : outcomes) {
+            sum += outcome.changedRows();
+        }
+        return sum;
+    }
+
+    /**
+     * {@return the keys of all statements} If the caller has not asked for keys, the result has the last rowid of each
+     * INSERT, because applications for sqlite-jdbc rely on that.
+     */
+    static Result generatedKeys(List<Outcome> outcomes) {
+        Result.Builder keys = Result.newBuilder().addColumns(ROWID_LABEL);
+        for (Outcome outcome : outcomes) {
+            Result result = outcome.cursor().head();
+            if (outcome.returnsKeys()) {
+                if (keys.getRowsCount() == 0 && result.getColumnsCount() > 0) {
+                    keys = result.toBuilder();
+                } else if (keys.getColumnsCount() == result.getColumnsCount()) {
+                    keys.addAllRows(result.getRowsList());
+                }
+            } else if (outcome.part().kind() == ParsedStatement.Kind.INSERT
+                    && result.getChanged() > 0
+                    && result.hasLastRowid()) {
+                keys.addRows(Row.newBuilder().addCells(Cells.of(result.getLastRowid())));
+            }
+        }
+        return keys.build();
+    }
+}
