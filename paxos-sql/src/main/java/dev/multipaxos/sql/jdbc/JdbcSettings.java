@@ -247,7 +247,9 @@ public final class JdbcSettings {
     }
 
     private SQLException malformed(String name, String expected) {
-        return invalid("the setting " + name + " is '" + values.get(name) + "', but must be " + expected);
+        // After a wrong separator, the value includes the settings that follow, which may be passwords.
+        String shown = values.getOrDefault(name, "").replaceFirst("(?s)=.*", "=…");
+        return invalid("the setting " + name + " is '" + shown + "', but must be " + expected);
     }
 
     private static SQLException invalid(String message) {

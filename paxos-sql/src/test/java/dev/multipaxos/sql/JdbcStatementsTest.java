@@ -1,0 +1,245 @@
+package dev.multipaxos.sql;
+
+import static dev.multipaxos.sql.JdbcCluster.assertState;
+import static dev.multipaxos.sql.JdbcCluster.query;
+import static dev.multipaxos.sql.JdbcCluster.rows;
+import static dev.multipaxos.sql.JdbcCluster.update;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.sql.JdbcCluster.Route;
+import java.nio.file.Path;
+import java.sql.BatchUpdateException;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
+import java.sql.SQLException;
+import java.sql.SQLIntegrityConstraintViolationException;
+import java.sql.Statement;
+import java.sql.Types;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Scripts, batches, generated keys and errors, through a remote connection. */
+class JdbcStatementsTest {
+    private static JdbcCluster cluster;
+    private static Connection connection;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws SQLException {
+        cluster = new JdbcCluster(directory, 1);
+        connection = cluster.connect(Route.REMOTE);
+    }
+
+    @AfterAll
+    static void stop() throws SQLException {
+        connection.close();
+        cluster.close();
+    }
+
+    @BeforeEach
+    void createTables() throws SQLException {
+        update(connection, """
+                DROP TABLE IF EXISTS child; DROP TABLE IF EXISTS t;
+                CREATE TABLE t(id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE CHECK(name <> ''), n DEFAULT 7);
+                CREATE TABLE child(parent REFERENCES t)""");
+    }
+
+    private static String keys(String sql) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql, Statement.RETURN_GENERATED_KEYS)) {
+            assertThat(statement.execute()).isFalse();
+            return statement.getUpdateCount() + ": " + rows(statement.getGeneratedKeys());
+        }
+    }
+
+    @Test
+    void generated_keys_are_those_of_the_rows_that_were_written() throws SQLException {
+        assertThat(keys("INSERT INTO t(name) VALUES('a'), ('b'), ('c') -- comment"))
+                .isEqualTo("3: 1 2 3");
+        assertThat(keys("INSERT OR IGNORE INTO main.\"t\"(name) VALUES('a');")).isEqualTo("0: ");
+        assertThat(keys("INSERT INTO t(name) VALUES('b') ON CONFLICT DO UPDATE SET n = 8"))
+                .isEqualTo("1: 2");
+        assertThat(keys("WITH s AS (SELECT 'd') INSERT INTO t(name) SELECT * FROM s LIMIT 1"))
+                .isEqualTo("1: 4");
+        assertThat(keys("INSERT INTO t(name) VALUES('e') RETURNING name")).isEqualTo("1: e");
+        assertThat(keys("INSERT INTO child VALUES(4)")).isEqualTo("1: 1");
+        assertThat(keys("UPDATE t SET n = 9")).isEqualTo("5: ");
+        update(
+                connection,
+                "DROP TABLE child; CREATE TABLE child(a DEFAULT 'x', b DEFAULT 2, PRIMARY KEY(b, a)) WITHOUT ROWID");
+        assertThat(keys("INSERT INTO child DEFAULT VALUES")).isEqualTo("1: 2,x");
+        update(connection, """
+                CREATE VIEW names AS SELECT name FROM t;
+                CREATE TRIGGER adds INSTEAD OF INSERT ON names BEGIN INSERT INTO t(name) VALUES(new.name); END""");
+        assertThat(keys("INSERT INTO names VALUES('f')")).isEqualTo("0: ");
+        update(connection, "DROP VIEW names");
+    }
+
+    @Test
+    void generated_keys_can_be_selected_by_name_or_index_or_not_requested() throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.executeUpdate("INSERT INTO t(name) VALUES('a')", new String[] {"N", "\"id\""});
+            assertThat(rows(statement.getGeneratedKeys())).isEqualTo("7,1");
+            statement.executeUpdate("INSERT INTO t(name) VALUES('b')", new int[] {2, 1});
+            assertThat(rows(statement.getGeneratedKeys())).isEqualTo("b,2");
+            statement.executeUpdate("UPDATE t SET n = n + 1 WHERE id = 2", new String[] {"n"});
+            assertThat(rows(statement.getGeneratedKeys())).isEqualTo("8");
+            assertState("42S22", () -> statement.execute("INSERT INTO t(name) VALUES('c')", new String[] {"nope"}));
+            assertState("07009", () -> statement.execute("INSERT INTO t(name) VALUES('c')", new int[] {4}));
+            statement.executeUpdate("INSERT INTO t(name) VALUES('c')");
+            ResultSet key = statement.getGeneratedKeys();
+            assertThat(key.next()).isTrue();
+            assertThat(key.getLong("last_insert_rowid()")).isEqualTo(3);
+            assertThat(query(connection, "SELECT last_insert_rowid()")).isEqualTo("3");
+        }
+    }
+
+    @Test
+    void a_batch_returns_all_keys_and_stops_at_its_first_failure() throws SQLException {
+        try (PreparedStatement insert =
+                connection.prepareStatement("INSERT INTO t(name) VALUES(?)", Statement.RETURN_GENERATED_KEYS)) {
+            addAll(insert, "a", "b");
+            assertThat(insert.executeBatch()).containsExactly(1, 1);
+            assertThat(rows(insert.getGeneratedKeys())).isEqualTo("1 2");
+            addAll(insert, "c", "a", "d");
+            BatchUpdateException failed = (BatchUpdateException) assertState("23505", insert::executeBatch);
+            assertThat(failed.getUpdateCounts()).containsExactly(1);
+            assertThat((Throwable) failed.getNextException())
+                    .isInstanceOf(SQLIntegrityConstraintViolationException.class);
+            assertThat(insert.executeBatch()).isEmpty();
+        }
+        try (Statement statement = connection.createStatement()) {
+            statement.addBatch("UPDATE t SET n = 1; DELETE FROM t WHERE name = 'b'");
+            statement.addBatch("CREATE INDEX by_n ON t(n)");
+            assertThat(statement.executeLargeBatch()).containsExactly(4, 0);
+        }
+        assertThat(query(connection, "SELECT name FROM t ORDER BY 1")).isEqualTo("a c");
+    }
+
+    private static void addAll(PreparedStatement statement, String... values) throws SQLException {
+        for (String value : values) {
+            statement.setString(1, value);
+            statement.addBatch();
+        }
+    }
+
+    @Test
+    void every_statement_of_a_script_runs_and_has_a_result() throws SQLException {
+        try (PreparedStatement script = connection.prepareStatement(
+                "INSERT INTO t(name) VALUES(?), (';'); SELECT name FROM t WHERE id = ?; DELETE FROM t")) {
+            script.setString(1, "a");
+            script.setInt(2, 1);
+            assertThat(script.execute()).isFalse();
+            assertThat(script.getUpdateCount()).isEqualTo(2);
+            assertThat(script.getMoreResults()).isTrue();
+            assertThat(script.getUpdateCount()).isEqualTo(-1);
+            ResultSet kept = script.getResultSet();
+            assertThat(script.getMoreResults(Statement.KEEP_CURRENT_RESULT)).isFalse();
+            assertThat(script.getUpdateCount()).isEqualTo(2);
+            assertThat(rows(kept)).isEqualTo("a");
+            assertThat(script.getMoreResults()).isFalse();
+            assertThat(script.getUpdateCount()).isEqualTo(-1);
+        }
+        assertThat(update(connection, "-- only a comment")).isZero();
+        assertThat(update(connection, "INSERT INTO t(name) VALUES('a'), ('b') RETURNING id"))
+                .isEqualTo(2);
+        assertThat(query(connection, "DELETE FROM t WHERE id = 2 RETURNING name"))
+                .isEqualTo("b");
+        assertState("07005", () -> query(connection, "DELETE FROM t"));
+        assertThat(query(connection, "SELECT name FROM t")).isEqualTo("a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "?, ?",
+                "?3, ?, ?1",
+                ":a, :a, @a, $a, :A",
+                "?2, :a, ?, :a",
+                "'?', 1 AS \"?\" /* ? */ -- :a",
+                "$a::b(c), $a::b(d), :1, :é",
+                "1 AS a$b, ?07"
+            })
+    void parameters_are_counted_as_sqlite_counts_them(String list) throws SQLException {
+        try (Connection plain = DriverManager.getConnection("jdbc:sqlite::memory:");
+                PreparedStatement expected = plain.prepareStatement("SELECT " + list);
+                PreparedStatement actual = connection.prepareStatement("SELECT " + list)) {
+            int count = expected.getParameterMetaData().getParameterCount();
+            assertThat(actual.getParameterMetaData().getParameterCount()).isEqualTo(count);
+            for (int i = 1; i <= count; i++) {
+                expected.setInt(i, i);
+                actual.setInt(i, i);
+            }
+            assertThat(rows(actual.executeQuery())).isEqualTo(rows(expected.executeQuery()));
+            assertState("07009", () -> actual.setInt(count + 1, 0));
+        }
+    }
+
+    @Test
+    void a_prepared_statement_is_described_without_running() throws SQLException {
+        try (PreparedStatement insert = connection.prepareStatement("INSERT INTO t(name) VALUES(?) RETURNING id");
+                PreparedStatement select = connection.prepareStatement("SELECT name AS x FROM t WHERE id = ?");
+                PreparedStatement delete = connection.prepareStatement("DELETE FROM t")) {
+            assertThat(insert.getMetaData().getColumnLabel(1)).isEqualTo("id");
+            assertThat(select.getMetaData().getColumnType(1)).isEqualTo(Types.VARCHAR);
+            assertThat(select.getMetaData().isNullable(1)).isEqualTo(ResultSetMetaData.columnNoNulls);
+            assertThat(delete.getMetaData()).isNull();
+        }
+        assertThat(query(connection, "SELECT * FROM t")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            23505 | 19 | [SQLITE_CONSTRAINT_UNIQUE]     | INSERT INTO t(name) VALUES('a'), ('a')
+            23505 | 19 | [SQLITE_CONSTRAINT_PRIMARYKEY] | INSERT INTO t(id, name) VALUES(1, 'a'), (1, 'b')
+            23503 | 19 | [SQLITE_CONSTRAINT_FOREIGNKEY] | INSERT INTO child VALUES(9)
+            23502 | 19 | [SQLITE_CONSTRAINT_NOTNULL]    | INSERT INTO t(name) VALUES(NULL)
+            23514 | 19 | [SQLITE_CONSTRAINT_CHECK]      | INSERT INTO t(name) VALUES('')
+            22000 | 20 | [SQLITE_MISMATCH]              | INSERT INTO t(id, name) VALUES('x', 'a')
+            22003 | 1  | [SQLITE_ERROR]                 | SELECT abs(-9223372036854775808)
+            42000 | 1  | [SQLITE_ERROR]                 | SELEC 1
+            42S01 | 1  | [SQLITE_ERROR]                 | CREATE TABLE t(a)
+            42S02 | 1  | [SQLITE_ERROR]                 | SELECT * FROM nope
+            42S22 | 1  | [SQLITE_ERROR]                 | INSERT INTO t(nope) VALUES(1)
+            54000 | 18 | [SQLITE_TOOBIG]                | SELECT zeroblob(2000000000)
+            0A000 | 0  | VACUUM                         | VACUUM
+            """)
+    void a_failure_has_a_standard_state_and_the_code_of_sqlite(String state, int code, String start, String sql) {
+        SQLException failure = assertState(state, () -> update(connection, sql));
+        assertThat(failure.getErrorCode()).isEqualTo(code);
+        assertThat(failure.getMessage()).startsWith(start);
+    }
+
+    @Test
+    void a_statement_closes_its_results_and_optionally_closes_with_them() throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            ResultSet first = statement.executeQuery("SELECT 1");
+            assertState("24000", () -> first.getInt(1));
+            statement.closeOnCompletion();
+            ResultSet second = statement.executeQuery("SELECT 2");
+            assertThat(first.isClosed()).isTrue();
+            assertThat(second.getStatement()).isSameAs(statement.unwrap(Statement.class));
+            assertState("42S22", () -> second.findColumn("nope"));
+            second.close();
+            assertState("HY010", () -> statement.execute("SELECT 3"));
+        }
+    }
+
+    @Test
+    void a_scrollable_result_set_is_downgraded_with_a_warning() throws SQLException {
+        try (Statement statement =
+                connection.createStatement(ResultSet.TYPE_SCROLL_INSENSITIVE, ResultSet.CONCUR_READ_ONLY)) {
+            assertThat(connection.getWarnings().getMessage()).contains("forward-only");
+            assertState("0A000", () -> statement.executeQuery("SELECT 1").last());
+            connection.clearWarnings();
+            assertThat((Throwable) connection.getWarnings()).isNull();
+        }
+    }
+}
