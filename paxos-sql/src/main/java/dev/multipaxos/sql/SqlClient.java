@@ -2,6 +2,7 @@ package dev.multipaxos.sql;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.sql.certified.CertifiedClient;
+import dev.multipaxos.sql.jdbc.SessionDataSource;
 import dev.multipaxos.sql.machine.SqlCodec;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Request;
@@ -14,6 +15,7 @@ import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.util.List;
 import java.util.function.Consumer;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +94,23 @@ public final class SqlClient implements AutoCloseable {
         } catch (SqlFailure e) {
             throw Conversions.exception(e.failure());
         }
+    }
+
+    /** {@return a JDBC data source with the default settings} Its connections work until this client is closed. */
+    public DataSource dataSource() {
+        return dataSource("");
+    }
+
+    /**
+     * Creates a JDBC data source. Its connections work until this client is closed.
+     *
+     * @param settings the connection settings in the syntax of a URL, such as {@code lockTimeout=5s&foreignKeys=false};
+     *     {@code docs/guide/sql-jdbc.md} lists them
+     * @return the data source, which needs no closing
+     * @throws IllegalArgumentException if a setting is unknown or malformed
+     */
+    public DataSource dataSource(String settings) {
+        return new SessionDataSource(sessions(), settings);
     }
 
     Sessions sessions() {

@@ -5,6 +5,7 @@ import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.sql.jdbc.SessionDataSource;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.machine.NodeCluster;
 import dev.multipaxos.sql.machine.SqlCodec;
@@ -24,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,6 +141,23 @@ public final class SqlDatabase implements AutoCloseable {
     /** {@return the number of times that this member has run the function of a transaction again} */
     public long conflicts() {
         return transactions.conflicts();
+    }
+
+    /** {@return a JDBC data source with the default settings} Its connections work until this member is closed. */
+    public DataSource dataSource() {
+        return dataSource("");
+    }
+
+    /**
+     * Creates a JDBC data source. Its connections work until this member is closed.
+     *
+     * @param settings the connection settings in the syntax of a URL, such as {@code lockTimeout=5s&foreignKeys=false};
+     *     {@code docs/guide/sql-jdbc.md} lists them
+     * @return the data source, which needs no closing
+     * @throws IllegalArgumentException if a setting is unknown or malformed
+     */
+    public DataSource dataSource(String settings) {
+        return new SessionDataSource(sessions(), settings);
     }
 
     Sessions sessions() {

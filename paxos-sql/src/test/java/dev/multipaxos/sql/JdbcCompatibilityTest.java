@@ -39,7 +39,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Calendar;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import java.util.TimeZone;
 import java.util.UUID;
@@ -297,7 +296,9 @@ class JdbcCompatibilityTest {
             };
             Object actual = select(ours, "?", s -> s.setDouble(1, value), row -> row.getString(1));
             Object expected = select(plain, "?", s -> s.setDouble(1, value), row -> row.getString(1));
-            if (!Objects.equals(actual, expected)) {
+            // In SQLite, the 17th digit of an arbitrary number is not always the nearest, but denotes the same value.
+            boolean isAmount = i % 2 == 0;
+            if (isAmount ? !actual.equals(expected) : actual != null && Double.parseDouble((String) actual) != value) {
                 differences.add(actual + " instead of " + expected);
             }
         }

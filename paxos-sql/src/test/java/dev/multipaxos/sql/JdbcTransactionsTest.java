@@ -117,7 +117,7 @@ class JdbcTransactionsTest {
             late.setAutoCommit(false);
             assertThat(query(late, "SELECT count(*) FROM t")).isEqualTo("0");
             update(other, "INSERT INTO t VALUES(1)");
-            assertThat(assertState("40001", () -> update(late, "INSERT INTO t VALUES(2)")))
+            assertThat((Throwable) assertState("40001", () -> update(late, "INSERT INTO t VALUES(2)")))
                     .isInstanceOf(SQLTransactionRollbackException.class);
             assertState("40000", late::commit);
             assertThat(query(late, "SELECT * FROM t")).isEqualTo("1");
@@ -181,7 +181,7 @@ class JdbcTransactionsTest {
                     statement.cancel();
                     LockSupport.parkNanos(2_000_000);
                 }
-                assertThat(task.get()).isNotInstanceOf(SQLTimeoutException.class);
+                assertThat((Throwable) task.get()).isNotInstanceOf(SQLTimeoutException.class);
                 assertThat(query(connection, "SELECT count(*) FROM t")).isEqualTo("0");
             }
         }
@@ -198,9 +198,9 @@ class JdbcTransactionsTest {
             read.setQueryTimeout(1);
             write.setQueryTimeout(1);
             FutureTask<SQLException> waiting = failingInBackground("HYT00", write, "INSERT INTO t VALUES(1)");
-            assertThat(assertState("HYT00", () -> read.execute(ENDLESS + "SELECT max(i) FROM n")))
+            assertThat((Throwable) assertState("HYT00", () -> read.execute(ENDLESS + "SELECT max(i) FROM n")))
                     .isInstanceOf(SQLTimeoutException.class);
-            assertThat(waiting.get()).isInstanceOf(SQLTimeoutException.class);
+            assertThat((Throwable) waiting.get()).isInstanceOf(SQLTimeoutException.class);
             holder.commit();
             assertThat(query(reader, "SELECT count(*) FROM t")).isEqualTo("0");
         }

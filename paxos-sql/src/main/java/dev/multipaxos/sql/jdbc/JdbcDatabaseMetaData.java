@@ -13,6 +13,7 @@ import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.RowIdLifetime;
 import java.sql.SQLException;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,7 +98,10 @@ final class JdbcDatabaseMetaData implements InvocationHandler {
 
     private @Nullable Object delegate(Method method, Object[] arguments) throws SQLException {
         if (method.getReturnType() != ResultSet.class) {
-            return connection.schema().read(copy -> call(copy, method, arguments));
+            return connection
+                    .schema()
+                    .read(copy -> Optional.ofNullable(call(copy, method, arguments)))
+                    .orElse(null);
         }
         Result rows = connection.schema().readCurrent(connection.session(), copy -> {
             try (ResultSet found = (ResultSet) call(copy, method, arguments)) {
