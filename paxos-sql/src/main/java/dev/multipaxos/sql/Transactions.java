@@ -1,6 +1,7 @@
 package dev.multipaxos.sql;
 
 import dev.multipaxos.Consistency;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.sql.certified.CertifiedDatabase;
 import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
@@ -77,7 +78,7 @@ final class Transactions {
                 result = sql.run(transaction);
             } catch (Exception e) {
                 // The exception may stem from what the function has read, so it counts only if that was committed.
-                if (ends(session::rollbackAndConfirmReads) && !sql.hasConflict()) {
+                if (confirmsReads(session, e) && !sql.hasConflict()) {
                     throw e;
                 }
                 conflicts.increment();
@@ -90,6 +91,15 @@ final class Transactions {
         }
         throw new SqlException.Conflict("the transaction lost the leader " + ATTEMPTS_MAX
                 + " times. Nothing has taken effect. Try again when the leadership is stable");
+    }
+
+    private static boolean confirmsReads(Session session, Exception thrown) {
+        try {
+            return ends(session::rollbackAndConfirmReads);
+        } catch (PaxosException e) {
+            e.addSuppressed(thrown);
+            throw e;
+        }
     }
 
     /** {@return false if the transaction must run again} */

@@ -8,9 +8,6 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.testkit.LocalNetwork;
 import java.nio.file.Path;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,26 +38,14 @@ class MistakesTest {
     void closing_the_database_inside_a_transaction_aborts_the_transaction(@TempDir Path directory) throws Exception {
         SqlDatabase database = alone(directory).start();
         database.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
-        CountDownLatch closed = new CountDownLatch(1);
-        CountDownLatch callerNotified = new CountDownLatch(1);
-        FutureTask<Long> transaction = new FutureTask<>(() -> database.transact(sql -> {
-            sql.update("INSERT INTO t VALUES(1)");
-            database.close();
-            closed.countDown();
-            callerNotified
-                    // Without this wait, the caller could get the next statement's error instead of NodeStopped.
-                    .await();
-            return sql.update("INSERT INTO t VALUES(2)");
-        }));
-        Thread caller = new Thread(transaction, "caller");
-        caller.start();
-        closed.await();
-        try {
-            assertThatThrownBy(() -> transaction.get(1, TimeUnit.MINUTES))
-                    .hasCauseInstanceOf(PaxosException.NodeStopped.class);
-        } finally {
-            callerNotified.countDown();
-        }
+        assertThatThrownBy(() -> database.transact(sql -> {
+                    sql.update("INSERT INTO t VALUES(1)");
+                    database.close();
+                    return sql.update("INSERT INTO t VALUES(2)");
+                }))
+                .isInstanceOfSatisfying(
+                        PaxosException.NodeStopped.class,
+                        stopped -> assertThat(stopped.mayHaveBeenApplied()).isFalse());
         database.close();
         try (SqlDatabase again = alone(directory).start()) {
             assertThat(again.query(Consistency.LINEARIZABLE, "SELECT * FROM t")).isEmpty();

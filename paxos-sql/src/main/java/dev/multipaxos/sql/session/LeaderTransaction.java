@@ -118,6 +118,9 @@ final class LeaderTransaction {
     private static PaxosException unanswered(boolean mayHaveCommitted, PaxosException cause) {
         if (mayHaveCommitted == cause.mayHaveBeenApplied()) {
             return cause;
+        } else if (cause instanceof PaxosException.NodeStopped) {
+            return new PaxosException.NodeStopped(
+                    String.valueOf(cause.getMessage()), cause.getCause(), mayHaveCommitted);
         }
         return mayHaveCommitted
                 ? new PaxosException.OutcomeUnknown(

@@ -1,0 +1,226 @@
+package dev.multipaxos.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Membership;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.session.Session;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.testkit.LocalNetwork;
+import dev.multipaxos.testkit.MemoryStorage;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.function.UnaryOperator;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The write lock: waiting for it, losing it, and sharing a batch with its next holder. */
+class WriteLockTest {
+    private static final String ENDLESS = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) ";
+
+    @TempDir
+    private Path directory;
+
+    private SqlDatabase start(UnaryOperator<SqlDatabase.Builder> settings) {
+        SqlDatabase database = settings.apply(SqlDatabase.builder(directory))
+                .member(1, Membership.of("1=local:1"))
+                .node(node -> node.storage(new MemoryStorage()).transport(new LocalNetwork(1).transport(1)))
+                .start();
+        database.migrate("1", "CREATE TABLE t(n UNIQUE)");
+        return database;
+    }
+
+    private static Session transaction(SqlDatabase database) {
+        Session session = database.sessions().open();
+        session.setAutoCommit(false);
+        return session;
+    }
+
+    private static Result run(Session session, String sql) {
+        return session.execute(
+                        Statement.newBuilder().setSql(sql).setAnyResult(true).build(), 0)
+                .toResult();
+    }
+
+    private static List<Long> rows(SqlDatabase database) {
+        return database.query(Consistency.LINEARIZABLE, "SELECT n FROM t ORDER BY n").stream()
+                .map(row -> row.getLong("n"))
+                .toList();
+    }
+
+    private static void assertFails(Failure.Kind kind, String message, ThrowingCallable call) {
+        assertThatThrownBy(call)
+                .hasMessageContaining(message)
+                .isInstanceOfSatisfying(
+                        SqlFailure.class, e -> assertThat(e.kind()).isEqualTo(kind));
+    }
+
+    /** Starts a call, and returns once it waits. */
+    private static <T> Future<T> waiting(Callable<T> call) {
+        FutureTask<T> task = new FutureTask<>(call);
+        Thread thread = new Thread(task);
+        thread.start();
+        while (thread.getState() != Thread.State.WAITING && !task.isDone()) {
+            Thread.onSpinWait();
+        }
+        return task;
+    }
+
+    @Test
+    void a_wait_for_the_lock_times_out_without_effect_while_reads_continue() {
+        try (SqlDatabase database = start(builder -> builder.lockTimeout(Duration.ofMillis(50)));
+                Session holder = transaction(database)) {
+            run(holder, "INSERT INTO t VALUES(1)");
+            assertThatThrownBy(() -> database.transact(sql -> sql.update("INSERT INTO t VALUES(2)")))
+                    .isInstanceOf(SqlException.Conflict.class)
+                    .hasMessageContaining("lockTimeout");
+            assertThat(rows(database)).isEmpty();
+            holder.commit();
+            assertThat(rows(database)).containsExactly(1L);
+        }
+    }
+
+    @Test
+    void an_idle_writer_loses_the_lock_and_cannot_commit_half_of_its_work() {
+        try (SqlDatabase database = start(builder -> builder.idleLockTimeout(Duration.ofMillis(100)));
+                Session idle = transaction(database);
+                Session other = database.sessions().open()) {
+            run(idle, "INSERT INTO t VALUES(1)");
+            run(other, "INSERT INTO t VALUES(2)");
+            assertFails(Failure.Kind.IDLE, "idleLockTimeout", () -> run(idle, "INSERT INTO t VALUES(3)"));
+            assertFails(Failure.Kind.FAILED, "cannot continue", () -> run(idle, "INSERT INTO t VALUES(4)"));
+            assertFails(Failure.Kind.FAILED, "cannot continue", idle::commit);
+            assertThat(rows(database)).containsExactly(2L);
+        }
+    }
+
+    @Test
+    void an_idle_reader_continues_only_if_its_results_still_hold() {
+        try (SqlDatabase database = start(builder -> builder.idleLockTimeout(Duration.ofMillis(100)));
+                Session idle = transaction(database);
+                Session other = database.sessions().open()) {
+            run(idle, "SELECT count(*) FROM t WHERE n > 10");
+            run(other, "INSERT INTO t VALUES(1)");
+            run(idle, "SELECT 1");
+            run(other, "INSERT INTO t VALUES(11)");
+            assertFails(Failure.Kind.CONFLICT, "has changed", () -> run(idle, "INSERT INTO t VALUES(2)"));
+            assertThat(rows(database)).containsExactly(1L, 11L);
+        }
+    }
+
+    @Test
+    void a_commit_does_not_wait_for_the_next_holder_which_keeps_its_work() throws Exception {
+        try (SqlDatabase database = start(builder -> builder.idleLockTimeout(Duration.ofMinutes(10)));
+                Session first = transaction(database);
+                Session second = transaction(database)) {
+            run(first, "INSERT INTO t VALUES(1)");
+            Future<Result> next = waiting(() -> run(second, "INSERT INTO t SELECT max(n) + 1 FROM t"));
+            first.commit();
+            assertThat(next.get().getChanged()).isEqualTo(1);
+            assertThat(rows(database)).containsExactly(1L);
+            second.commit();
+            assertThat(rows(database)).containsExactly(1L, 2L);
+        }
+    }
+
+    @Test
+    void a_random_value_that_the_next_holder_has_seen_is_the_one_that_commits() throws Exception {
+        try (SqlDatabase database = start(UnaryOperator.identity());
+                Session first = transaction(database);
+                Session second = transaction(database)) {
+            database.migrate("2", "CREATE TABLE token(value DEFAULT(random()))");
+            run(first, "INSERT INTO t VALUES(1)");
+            Future<Result> next = waiting(() -> run(second, "INSERT INTO token DEFAULT VALUES RETURNING value"));
+            first.commit();
+            long seen = next.get().getRows(0).getCells(0).getInteger();
+            second.commit();
+            assertThat(database.query(Consistency.LOCAL, "SELECT value FROM token")
+                            .get(0)
+                            .getLong("value"))
+                    .isEqualTo(seen);
+        }
+    }
+
+    @Test
+    void a_transaction_that_rolls_back_in_sqlite_does_not_undo_others_in_its_batch() throws Exception {
+        try (SqlDatabase database = start(UnaryOperator.identity());
+                Session first = transaction(database);
+                Session second = database.sessions().open();
+                Session third = database.sessions().open()) {
+            run(first, "INSERT INTO t VALUES(1)");
+            Future<Result> failing = waiting(() -> run(second, "INSERT OR ROLLBACK INTO t VALUES(2), (1)"));
+            Future<Result> last = waiting(() -> run(third, "INSERT INTO t VALUES(3)"));
+            first.commit();
+            assertThatThrownBy(failing::get).hasMessageContaining("UNIQUE constraint failed");
+            assertThat(last.get().getChanged()).isEqualTo(1);
+            assertThat(rows(database)).containsExactly(1L, 3L);
+        }
+    }
+
+    @Test
+    void an_endless_statement_neither_delays_its_batch_nor_survives_cancellation() throws Exception {
+        try (SqlDatabase database = start(builder -> builder.statementTimeout(Duration.ofHours(1)));
+                Session first = transaction(database);
+                Session second = database.sessions().open()) {
+            run(first, "INSERT INTO t VALUES(1)");
+            Future<Result> endless = waiting(() -> run(second, ENDLESS + "INSERT INTO t SELECT count(*) FROM n"));
+            first.commit();
+            second.cancel();
+            assertThatThrownBy(endless::get).hasMessageContaining("was cancelled");
+            assertThat(rows(database)).containsExactly(1L);
+        }
+    }
+
+    @Test
+    void an_endless_statement_times_out_and_only_a_write_ends_its_transaction() {
+        try (SqlDatabase database = start(builder -> builder.statementTimeout(Duration.ofMillis(50)));
+                Session session = transaction(database)) {
+            run(session, "INSERT INTO t VALUES(1)");
+            assertFails(
+                    Failure.Kind.TIMEOUT, "statementTimeout", () -> run(session, ENDLESS + "SELECT count(*) FROM n"));
+            session.commit();
+            run(session, "INSERT INTO t VALUES(2)");
+            assertFails(
+                    Failure.Kind.TIMEOUT,
+                    "50 ms",
+                    () -> run(session, ENDLESS + "INSERT INTO t SELECT count(*) FROM n"));
+            assertFails(Failure.Kind.FAILED, "cannot continue", session::commit);
+            assertThat(rows(database)).containsExactly(1L);
+        }
+    }
+
+    @Test
+    void one_callers_settings_and_last_rowid_do_not_reach_the_next() {
+        try (SqlDatabase database = start(UnaryOperator.identity());
+                Session first = transaction(database);
+                Session second = transaction(database)) {
+            run(first, "PRAGMA recursive_triggers = ON");
+            run(first, "PRAGMA defer_foreign_keys = ON");
+            run(first, "INSERT INTO t VALUES(1), (2)");
+            first.commit();
+            String state = "SELECT last_insert_rowid() || changes() || recursive_triggers || defer_foreign_keys"
+                    + " FROM pragma_recursive_triggers, pragma_defer_foreign_keys";
+            assertThat(run(second, state).getRows(0).getCells(0).getText()).isEqualTo("0000");
+            second.commit();
+            assertThat(run(first, state).getRows(0).getCells(0).getText()).isEqualTo("2210");
+        }
+    }
+
+    @Test
+    void a_nested_transaction_is_refused_instead_of_waiting_for_itself() {
+        try (SqlDatabase database = start(UnaryOperator.identity())) {
+            assertThatThrownBy(() -> database.transact(outer -> database.transact(inner -> 0)))
+                    .isInstanceOf(IllegalStateException.class)
+                    .hasMessageContaining("must not start another transaction");
+        }
+    }
+}
