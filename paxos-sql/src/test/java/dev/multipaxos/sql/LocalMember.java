@@ -1,0 +1,375 @@
+package dev.multipaxos.sql;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.DurableStateMachine.Entry;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.service.ServiceLink;
+import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
+import dev.multipaxos.sql.certified.MigrateCommands;
+import dev.multipaxos.sql.leader.Cluster;
+import dev.multipaxos.sql.leader.Timeouts;
+import dev.multipaxos.sql.machine.SqlStateMachine;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.proto.SqlProto.Upgrade;
+import dev.multipaxos.sql.session.Session;
+import dev.multipaxos.sql.session.Sessions;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.store.CrashPoints;
+import dev.multipaxos.sql.store.Readers;
+import dev.multipaxos.sql.text.MigrationScript;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A member's database, running without a Paxos node. The test keeps the log and decides when each member applies it.
+ *
+ * <p>Every member considers itself the leader. When it proposes a command, it appends a slot to the log and applies the
+ * log up to that slot. Reads see the slots that the member has applied, whatever their consistency. A new database uses
+ * command format 1 until it applies {@link #UPGRADE}.
+ */
+public final class LocalMember implements AutoCloseable {
+
+    /** The log time of every slot. This instant lies far in the past. */
+    public static final Instant LOG_TIME = Instant.EPOCH;
+
+    public static final Request UPGRADE =
+            Request.newBuilder().setUpgrade(Upgrade.getDefaultInstance()).build();
+
+    public record At(long slot, Instant logTime) implements StateMachine.Context {}
+
+    private final List<List<Request>> log;
+    private final SqlStateMachine machine;
+    private final Sessions sessions;
+    private final Transactions transactions;
+    private final ExecutorService applyThread = Executors.newSingleThreadExecutor(task -> {
+        Thread thread = new Thread(task, "local-member-apply");
+        thread.setDaemon(true);
+        return thread;
+    });
+    private final List<Entry> entries = new ArrayList<>();
+    private final boolean lost;
+    private volatile long slot;
+    private volatile int commandBytesMax = 1 << 20;
+    private volatile Function<Request, CompletableFuture<Answer>> proposer = this::propose;
+    private volatile @Nullable Throwable stopped; // why applying a proposed command failed
+
+    /** Opens the database in a directory. All members share the log, which has a list of commands for each slot. */
+    @SuppressWarnings("NullAway") // Transactions uses its node only in format 1.
+    public LocalMember(Path directory, List<List<Request>> log, CrashPoints crashPoints, Timeouts timeouts)
+            throws IOException {
+        this.log = log;
+        machine = new SqlStateMachine(directory, Long.MAX_VALUE, crashPoints); // The test triggers checkpoints.
+        machine.setTimeouts(timeouts);
+        long held;
+        try {
+            held = machine.open(entries::add);
+        } catch (IOException | RuntimeException | Error e) {
+            machine.close();
+            throw e;
+        }
+        lost = held == DurableStateMachine.LOST;
+        slot = Math.max(0, held);
+        FakeCluster cluster = new FakeCluster();
+        machine.attach(cluster);
+        sessions = new Sessions(machine.start(cluster));
+        transactions = new Transactions(null, machine, sessions);
+    }
+
+    public LocalMember(Path directory, List<List<Request>> log, CrashPoints crashPoints) throws IOException {
+        this(directory, log, crashPoints, Timeouts.DEFAULTS);
+    }
+
+    public LocalMember(Path directory, List<List<Request>> log) throws IOException {
+        this(directory, log, CrashPoints.NONE);
+    }
+
+    /** Opens a member that has applied the whole log and uses format 2. */
+    public static LocalMember upgraded(Path directory, List<List<Request>> log) throws IOException {
+        LocalMember member = new LocalMember(directory, log);
+        member.upgrade();
+        return member;
+    }
+
+    public long slot() {
+        return slot;
+    }
+
+    public boolean isLost() {
+        return lost;
+    }
+
+    /** Returns the library's entries that the database had when it was opened. */
+    public List<Entry> entries() {
+        return entries;
+    }
+
+    public SqlStateMachine machine() {
+        return machine;
+    }
+
+    // ---- the log
+
+    /** Applies the log up to a slot and returns the results of that slot. */
+    public synchronized List<Answer> executeUpTo(long last) {
+        List<Answer> answers = List.of();
+        while (slot < last) {
+            long next = slot + 1;
+            List<Request> commands;
+            synchronized (log) {
+                commands = log.get((int) slot);
+            }
+            answers = commands.stream()
+                    .map(command -> machine.apply(new At(next, LOG_TIME), command))
+                    .toList();
+            machine.executed(next, entriesAt(next));
+            slot = next;
+        }
+        return answers;
+    }
+
+    private static List<Entry> entriesAt(long slot) {
+        return List.of(new Entry(Bytes.utf8("last"), Bytes.utf8("slot " + slot)));
+    }
+
+    public List<Answer> catchUp() {
+        return executeUpTo(log.size());
+    }
+
+    /** Appends a slot with one command, applies the log up to it, and returns the command's result. */
+    public synchronized Answer append(Request command) {
+        int last;
+        synchronized (log) {
+            log.add(List.of(command));
+            last = log.size();
+        }
+        return executeUpTo(last).get(0);
+    }
+
+    /** Applies the whole log, and then switches to format 2 unless the log has done so. */
+    public void upgrade() {
+        catchUp();
+        if (!machine.isUpgraded()) {
+            append(UPGRADE);
+        }
+    }
+
+    /** Returns a snapshot of the whole database. In format 2, equal databases may have different snapshots. */
+    public synchronized byte[] dump() throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        machine.snapshot().writeTo(out);
+        return out.toByteArray();
+    }
+
+    public synchronized void install(LocalMember from) throws IOException {
+        machine.install(from.slot, entriesAt(from.slot), new ByteArrayInputStream(from.dump()));
+        slot = from.slot;
+    }
+
+    /** Runs a query on the applied state, in either format. */
+    public List<SqlRow> query(String sql, @Nullable Object... arguments) {
+        return Conversions.query(sessions, Consistency.LOCAL, Conversions.statement(sql, true, arguments));
+    }
+
+    // ---- format 2
+
+    public Sessions sessions() {
+        return sessions;
+    }
+
+    /** Sets the size above which a batch is split into chunks. */
+    public void setCommandBytesMax(int bytes) {
+        commandBytesMax = bytes;
+    }
+
+    /** Hands this member's proposals to a function that must not block, instead of {@link #propose}. */
+    public void setProposer(Function<Request, CompletableFuture<Answer>> proposer) {
+        this.proposer = proposer;
+    }
+
+    /** Like {@link #append}, but on another thread. */
+    public CompletableFuture<Answer> propose(Request command) {
+        return onApplyThread(() -> {
+            try {
+                return append(command);
+            } catch (RuntimeException | Error e) {
+                stopped = e;
+                throw e;
+            }
+        });
+    }
+
+    /** Runs a transaction like {@link SqlDatabase#transact}. If applying it fails, this throws that failure. */
+    public <T extends @Nullable Object, E extends Exception> T transact(SqlTransaction<T, E> transaction) throws E {
+        checkUpgraded();
+        try {
+            return transactions.run(transaction);
+        } finally {
+            checkRunning();
+        }
+    }
+
+    /** Runs one statement as a transaction, and returns the number of changed rows. */
+    public long update(String sql, @Nullable Object... arguments) {
+        return transact(transaction -> transaction.update(sql, arguments));
+    }
+
+    /** Applies a migration whose id is new. */
+    public void migrate(String id, String... scripts) {
+        checkUpgraded();
+        try (Session session = sessions.open()) {
+            MigrationScript script = MigrationScript.of(List.of(scripts));
+            Statement template = Statement.newBuilder()
+                    .setAnyResult(true)
+                    .setDiscardRows(true)
+                    .build();
+            session.setForeignKeys(!script.foreignKeysOff());
+            session.executeAtomically(
+                    script.statements().stream()
+                            .map(sql -> template.toBuilder().setSql(sql).build())
+                            .toList(),
+                    Migrate.newBuilder().setId(id).setDigest(script.digest()).build());
+        } catch (SqlFailure e) {
+            throw Conversions.exception(e.failure());
+        } finally {
+            checkRunning();
+        }
+    }
+
+    private void checkUpgraded() {
+        if (!machine.isUpgraded()) {
+            throw new IllegalStateException("this member still uses format 1: call upgrade() first");
+        }
+    }
+
+    private void checkRunning() {
+        if (stopped instanceof RuntimeException failure) {
+            throw failure;
+        } else if (stopped instanceof Error failure) {
+            throw failure;
+        }
+    }
+
+    // ---- format 1
+
+    /** Runs a transaction speculatively. The database must have a migration of format 1. */
+    public synchronized <T extends @Nullable Object> Rehearsed<T> rehearse(SqlTransaction<T, ?> transaction) {
+        return Objects.requireNonNull(
+                machine.<T>rehearse(trial -> new TransactionSql(trial::execute, trial::relyOn).run(transaction)),
+                "the database is new, or has been upgraded");
+    }
+
+    /** Rehearses a transaction and appends its command. Returns an empty result if it made no writes. */
+    public Answer transactInFormat1(SqlTransaction<?, ?> transaction) {
+        Rehearsed<?> rehearsed = rehearse(transaction);
+        if (rehearsed.thrown() instanceof RuntimeException known) {
+            throw known;
+        } else if (rehearsed.thrown() != null) {
+            throw new AssertionError(rehearsed.thrown());
+        } else if (rehearsed.commit() == null) {
+            return Answer.getDefaultInstance();
+        }
+        return append(Request.newBuilder().setCommit(rehearsed.commit()).build());
+    }
+
+    /** Builds a migration for this member's schema, as {@link MigrateCommands#next} does. */
+    public synchronized Migrate migrationInFormat1(String id, String... scripts) {
+        try (Readers.Reader reader = machine.readers().begin()) {
+            return MigrateCommands.next(reader.connection(), id, scripts);
+        } catch (SQLException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Builds a migration and appends it. */
+    public Answer migrateInFormat1(String id, String... scripts) {
+        return append(
+                Request.newBuilder().setMigrate(migrationInFormat1(id, scripts)).build());
+    }
+
+    @Override
+    public synchronized void close() {
+        applyThread.shutdown();
+        machine.close();
+    }
+
+    private <T> CompletableFuture<T> onApplyThread(Supplier<T> task) {
+        Supplier<T> betweenSlots = () -> {
+            synchronized (this) {
+                if (stopped != null || applyThread.isShutdown()) {
+                    throw new PaxosException.Unavailable("the member has stopped");
+                }
+                return task.get();
+            }
+        };
+        try {
+            return CompletableFuture.supplyAsync(betweenSlots, applyThread);
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(new PaxosException.Unavailable("the member is closed"));
+        }
+    }
+
+    private final class FakeCluster implements Cluster, ServiceLink<Request, Answer> {
+        @Override
+        public ServiceLink<Request, Answer> link() {
+            return this;
+        }
+
+        @Override
+        public CompletableFuture<Answer> propose(Request command, Duration deadline) {
+            return proposer.apply(command);
+        }
+
+        @Override
+        public <T> CompletableFuture<T> read(Consistency consistency, Supplier<T> query) {
+            return onApplyThread(query);
+        }
+
+        /** Only a member that has stopped calls another leader. This exception ends the session's retries. */
+        @Override
+        public CompletableFuture<Answer> callLeader(Request request, Duration deadline) {
+            throw new IllegalStateException("the member has stopped", stopped);
+        }
+
+        @Override
+        public boolean isLeader() {
+            return stopped == null;
+        }
+
+        /** The test decides when the log is upgraded, so the member must not propose the upgrade itself. */
+        @Override
+        public boolean isEnabled() {
+            return false;
+        }
+
+        @Override
+        public int commandBytesMax() {
+            return commandBytesMax;
+        }
+
+        @Override
+        public Duration callDeadline() {
+            return Duration.ofSeconds(10);
+        }
+    }
+}
