@@ -53,6 +53,20 @@ public final class SqlDataSource implements DataSource {
         }
     }
 
+    /**
+     * Accepts the user that containers set on every data source.
+     *
+     * @param user ignored
+     */
+    public void setUser(@Nullable String user) {}
+
+    /**
+     * Accepts the password that containers set on every data source.
+     *
+     * @param password ignored
+     */
+    public void setPassword(@Nullable String password) {}
+
     private JdbcSettings settings() throws SQLException {
         String current = url;
         if (current == null) {

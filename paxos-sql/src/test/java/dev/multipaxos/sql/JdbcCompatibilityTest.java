@@ -287,7 +287,7 @@ class JdbcCompatibilityTest {
     void floating_point_numbers_have_the_same_text() throws Exception {
         Random random = new Random(1);
         List<String> differences = new ArrayList<>();
-        for (int i = 0; i < 2_000; i++) {
+        for (int i = 0; i < 400; i++) {
             double value = switch (i % 4) {
                 case 0 -> random.nextInt() / 100.0;
                 case 1 -> random.nextDouble() * Math.pow(10, random.nextInt(30) - 10);

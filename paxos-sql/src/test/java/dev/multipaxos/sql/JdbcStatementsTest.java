@@ -185,7 +185,7 @@ class JdbcStatementsTest {
     @Test
     void a_prepared_statement_is_described_without_running() throws SQLException {
         try (PreparedStatement insert = connection.prepareStatement("INSERT INTO t(name) VALUES(?) RETURNING id");
-                PreparedStatement select = connection.prepareStatement("SELECT name AS x FROM t WHERE id = ?");
+                PreparedStatement select = connection.prepareStatement("SELECT name FROM t WHERE id = ?");
                 PreparedStatement delete = connection.prepareStatement("DELETE FROM t")) {
             assertThat(insert.getMetaData().getColumnLabel(1)).isEqualTo("id");
             assertThat(select.getMetaData().getColumnType(1)).isEqualTo(Types.VARCHAR);

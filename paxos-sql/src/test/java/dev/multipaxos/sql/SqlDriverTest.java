@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.sql.JdbcCluster.Route;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;
@@ -145,7 +146,7 @@ class SqlDriverTest {
     private void createCertificates() throws Exception {
         String request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365";
         openssl(request + " -subj /CN=ca -keyout ca.key -out ca.pem");
-        for (String owner : List.of("node/1", "client/app", "client/guest")) {
+        for (String owner : List.of("node/1", "client/app", "client/viewer", "client/guest")) {
             openssl(request
                     + (" -CA ca.pem -CAkey ca.key -subj /CN=%1$s -keyout %1$s.key -out %1$s.pem"
                                     + " -addext basicConstraints=CA:FALSE -addext subjectAltName=URI:multipaxos://test/%2$s")
@@ -173,12 +174,24 @@ class SqlDriverTest {
         Tls tls =
                 Tls.pem(directory.resolve("node-1.pem"), directory.resolve("node-1.key"), directory.resolve("ca.pem"));
         String keyStore = "tlsKeyStore=" + directory.resolve("app.p12") + "&tlsKeyStorePassword=se%26cret";
-        try (JdbcCluster cluster = new JdbcCluster(directory, 1, () -> NettyTransport.tls(tls));
+        try (JdbcCluster cluster = new JdbcCluster(
+                        directory,
+                        1,
+                        () -> NettyTransport.tls(tls)
+                                .withAuthorizer((client, action) -> client.equals("app")
+                                        || (client.equals("viewer") && action == Authorizer.Action.READ)));
                 Connection writer = cluster.connect(Route.REMOTE, pem("client-app"));
                 Connection reader = cluster.connect(Route.REMOTE, keyStore)) {
             update(writer, "CREATE TABLE t(a); INSERT INTO t VALUES(1)");
             assertThat(query(reader, "SELECT * FROM t")).isEqualTo("1");
             assertThat(reader.getMetaData().getURL()).doesNotContain("cret");
+            try (Connection viewer = cluster.connect(Route.REMOTE, pem("client-viewer"))) {
+                assertState("42501", () -> update(viewer, "DELETE FROM t"));
+                assertThat(query(viewer, "SELECT * FROM t")).isEqualTo("1");
+            }
+            assertState(
+                    "28000",
+                    () -> cluster.connect(Route.REMOTE, pem("client-guest")).close());
             assertState(
                     "08001",
                     () -> cluster.connect(Route.REMOTE, "timeout=300ms").close());

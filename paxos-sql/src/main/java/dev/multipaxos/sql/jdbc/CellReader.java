@@ -141,7 +141,7 @@ final class CellReader {
     }
 
     static boolean toBoolean(Cell cell) {
-        return toLong(cell) != 0;
+        return (int) toLong(cell) != 0;
     }
 
     /** Like SQLite, this converts the digits at the start of text, and saturates. */

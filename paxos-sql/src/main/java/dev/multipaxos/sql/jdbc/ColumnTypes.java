@@ -13,35 +13,22 @@ final class ColumnTypes {
             Map.entry("SMALLINT", Types.SMALLINT), Map.entry("INT2", Types.SMALLINT),
             Map.entry("BIGINT", Types.BIGINT), Map.entry("INT8", Types.BIGINT),
             Map.entry("UNSIGNED BIG INT", Types.BIGINT), Map.entry("DATE", Types.DATE),
-            Map.entry("DATETIME", Types.DATE), Map.entry("TIMESTAMP", Types.TIMESTAMP));
-    private static final Map<String, Integer> REALS = Map.of(
-            "DECIMAL",
-            Types.DECIMAL,
-            "DOUBLE",
-            Types.DOUBLE,
-            "DOUBLE PRECISION",
-            Types.DOUBLE,
-            "NUMERIC",
-            Types.NUMERIC,
-            "REAL",
-            Types.REAL);
-    private static final Map<String, Integer> TEXTS = Map.of(
-            "CHARACTER",
-            Types.CHAR,
-            "NCHAR",
-            Types.CHAR,
-            "NATIVE CHARACTER",
-            Types.CHAR,
-            "CHAR",
-            Types.CHAR,
-            "CLOB",
-            Types.CLOB,
-            "DATE",
-            Types.DATE,
-            "DATETIME",
-            Types.DATE,
-            "TIMESTAMP",
-            Types.TIMESTAMP);
+            Map.entry("DATETIME", Types.TIMESTAMP), Map.entry("TIMESTAMP", Types.TIMESTAMP));
+    private static final Map<String, Integer> REALS = Map.ofEntries(
+            Map.entry("DECIMAL", Types.DECIMAL),
+            Map.entry("DOUBLE", Types.DOUBLE),
+            Map.entry("DOUBLE PRECISION", Types.DOUBLE),
+            Map.entry("NUMERIC", Types.NUMERIC),
+            Map.entry("REAL", Types.REAL));
+    private static final Map<String, Integer> TEXTS = Map.ofEntries(
+            Map.entry("CHARACTER", Types.CHAR),
+            Map.entry("NCHAR", Types.CHAR),
+            Map.entry("NATIVE CHARACTER", Types.CHAR),
+            Map.entry("CHAR", Types.CHAR),
+            Map.entry("CLOB", Types.CLOB),
+            Map.entry("DATE", Types.DATE),
+            Map.entry("DATETIME", Types.TIMESTAMP),
+            Map.entry("TIMESTAMP", Types.TIMESTAMP));
 
     private ColumnTypes() {}
 

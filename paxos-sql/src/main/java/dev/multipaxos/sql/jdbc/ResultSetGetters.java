@@ -167,7 +167,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public @Nullable Date getDate(int column, @Nullable Calendar calendar) throws SQLException {
-        return CellReader.toDate(getTimestamp(column, calendar));
+        return CellReader.toDate(dates.toTimestamp(cell(column), calendar));
     }
 
     @Override
@@ -187,7 +187,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public @Nullable Time getTime(int column, @Nullable Calendar calendar) throws SQLException {
-        return CellReader.toTime(getTimestamp(column, calendar));
+        return CellReader.toTime(dates.toTimestamp(cell(column), calendar));
     }
 
     @Override
@@ -207,7 +207,8 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public @Nullable Timestamp getTimestamp(int column, @Nullable Calendar calendar) throws SQLException {
-        return dates.toTimestamp(cell(column), calendar);
+        Cell cell = cell(column);
+        return dates.toTimestamp(cell, cell.hasReal() ? null : calendar); // sqlite-jdbc also ignores it here.
     }
 
     @Override

@@ -35,6 +35,8 @@ public final class SqlErrors {
         return switch (failure.getKind()) {
             case LOCK_TIMEOUT -> SQLiteErrorCode.SQLITE_BUSY;
             case READ_ONLY -> SQLiteErrorCode.SQLITE_READONLY;
+            case TOO_LARGE -> SQLiteErrorCode.SQLITE_TOOBIG;
+            case DISK_FULL -> SQLiteErrorCode.SQLITE_FULL;
             case TIMEOUT, CANCELLED -> SQLiteErrorCode.SQLITE_INTERRUPT;
             case CONSTRAINT ->
                 failure.getCode() == 0
@@ -54,6 +56,7 @@ public final class SqlErrors {
             case CANCELLED -> "57014";
             case READ_ONLY -> "25006";
             case TOO_LARGE -> "54000";
+            case DISK_FULL -> "53100";
             case DENIED -> "42501";
             default -> failedState(failure, code);
         };
@@ -104,6 +107,8 @@ public final class SqlErrors {
         String message = String.valueOf(failure.getMessage());
         if (failure.mayHaveBeenApplied()) {
             return outcomeUnknown(message, failure);
+        } else if (isDenied(failure)) {
+            return create(message, "42501", 0, failure);
         } else if (failure instanceof PaxosException.Overloaded) {
             return new SQLTransientException(message, "53000", failure);
         } else if (failure instanceof PaxosException.DiskFull) {
@@ -116,6 +121,13 @@ public final class SqlErrors {
         return new SQLTransientConnectionException(message, "08006", failure);
     }
 
+    /** A denied read has no exception class of its own, so only the message identifies it. */
+    private static boolean isDenied(Exception cause) {
+        return cause instanceof SqlFailure failure
+                ? failure.kind() == Failure.Kind.DENIED
+                : String.valueOf(cause.getMessage()).contains("denied by the authorizer");
+    }
+
     /** The exception is not transient, because frameworks retry transient failures. */
     static SQLException outcomeUnknown(String message, Throwable cause) {
         return create(message + ". Check whether the changes were committed before you retry", "08007", 0, cause);
@@ -124,7 +136,7 @@ public final class SqlErrors {
     /** {@return the exception for a connection that could not be opened} */
     public static SQLException cannotConnect(JdbcSettings settings, Exception cause) {
         String message = "cannot connect to " + settings.shownUrl() + ": " + cause.getMessage();
-        if (cause instanceof SqlFailure failure && failure.kind() == Failure.Kind.DENIED) {
+        if (isDenied(cause)) {
             return create(message, "28000", 0, cause);
         }
         return cause instanceof PaxosException.Unavailable || cause instanceof TimeoutException
