@@ -13,6 +13,8 @@ import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.transport.netty.PaxosClient;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
@@ -115,6 +117,40 @@ public final class SqlClient implements AutoCloseable {
 
     Sessions sessions() {
         return sessions;
+    }
+
+    /**
+     * Runs a SQL script, like {@link SqlDatabase#runScript}.
+     *
+     * @param script a file on this machine
+     * @throws IOException if the file cannot be read
+     * @throws SqlException if a statement fails; earlier transactions of the script remain in effect
+     */
+    public void runScript(Path script) throws IOException {
+        Transfers.runScript(sessions, script);
+    }
+
+    /**
+     * Imports a SQLite file, like {@link SqlDatabase#importDatabase}, but fails if the cluster does not respond.
+     *
+     * @param file a file on this machine
+     * @return true if this call imported the file; false if the cluster had already imported a file
+     * @throws IOException if the file cannot be read, is not a database or is corrupt
+     * @throws SqlException if the database is not empty, or the file uses an unsupported feature
+     */
+    public boolean importDatabase(Path file) throws IOException {
+        return Transfers.importDatabase(sessions, file, false);
+    }
+
+    /**
+     * Writes a consistent snapshot to a plain SQLite file, like {@link SqlDatabase#exportDatabase}.
+     *
+     * @param file the file to create on this machine
+     * @throws IOException if the file already exists or cannot be written
+     * @throws SqlException if the database cannot be read
+     */
+    public void exportDatabase(Path file) throws IOException {
+        Transfers.exportDatabase(sessions, file);
     }
 
     /**

@@ -5,6 +5,7 @@ import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.sql.jdbc.SessionDataSource;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.machine.NodeCluster;
@@ -16,8 +17,10 @@ import dev.multipaxos.sql.session.Futures;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.store.Readers;
+import dev.multipaxos.sql.transfer.BackupExporter;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -136,6 +139,75 @@ public final class SqlDatabase implements AutoCloseable {
         }
         transactions.checkNotNested();
         return new Migrator(this, machine).migrate(name, List.of(statements));
+    }
+
+    /**
+     * Runs a SQL script, such as the output of {@code .dump}, as {@code sqlite3 -bail} does. Foreign keys are off unless
+     * the script switches them on. The file is streamed. {@code docs/guide/sql-import-export.md} has the details.
+     *
+     * @param script a file in UTF-8, or in UTF-16 with a byte order mark
+     * @throws IOException if the file cannot be read
+     * @throws SqlException if a statement fails or the script ends inside a transaction; the message names the line. The
+     *     open transaction is rolled back, but earlier statements remain in effect
+     */
+    public void runScript(Path script) throws IOException {
+        transactions.checkNotNested();
+        Transfers.runScript(sessions, script);
+    }
+
+    /**
+     * Copies a SQLite file into the empty database in one transaction, unless the cluster has already imported a file.
+     * Call this method at every start, on every member, before {@link #migrate}. It waits until the cluster is available.
+     *
+     * @param file the SQLite database, which is never modified; it need not exist once the import has succeeded
+     * @return true if this call imported the file; false if the cluster had already imported a file
+     * @throws IOException if the file cannot be read, is not a database or is corrupt; the database is unchanged
+     * @throws SqlException if the database is not empty, or the file uses an unsupported feature such as a virtual
+     *     table; the database is unchanged
+     */
+    public boolean importDatabase(Path file) throws IOException {
+        transactions.checkNotNested();
+        return Transfers.importDatabase(sessions, file, true);
+    }
+
+    /**
+     * Writes a consistent snapshot to a plain SQLite file, without blocking other transactions. The file appears once it
+     * is complete and durable. On a POSIX file system, only its owner can read it.
+     *
+     * @param file the file to create
+     * @throws IOException if the file already exists or cannot be written
+     * @throws SqlException if the database cannot be read
+     */
+    public void exportDatabase(Path file) throws IOException {
+        Transfers.exportDatabase(sessions, file);
+    }
+
+    /**
+     * Writes the database in a backup to a plain SQLite file, like {@link #exportDatabase}. No cluster needs to run. The
+     * backup is replayed in a temporary directory beside the file.
+     *
+     * @param backup the backup of a SQL database, which the caller closes
+     * @param file the file to create
+     * @throws IOException if the backup is incomplete or cannot be replayed, or the file already exists or cannot be
+     *     written
+     */
+    public static void exportBackup(Restoration backup, Path file) throws IOException {
+        exportBackup(backup, file, settings -> {});
+    }
+
+    /**
+     * Exports a backup like {@link #exportBackup(Restoration, Path)}, for a cluster that had its own limits or group.
+     *
+     * @param backup the backup of a SQL database, which the caller closes
+     * @param file the file to create
+     * @param settings sets the group and the size limits of the temporary member to those of the cluster; {@code
+     *     Limits.alpha} must keep its default
+     * @throws IOException if the backup is incomplete or cannot be replayed, or the file already exists or cannot be
+     *     written
+     */
+    public static void exportBackup(Restoration backup, Path file, Consumer<PaxosNode.Builder<?, ?>> settings)
+            throws IOException {
+        BackupExporter.run(backup, file, settings);
     }
 
     /** {@return the number of times that this member has run the function of a transaction again} */

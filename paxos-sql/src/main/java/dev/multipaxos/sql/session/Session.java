@@ -219,6 +219,24 @@ public final class Session implements AutoCloseable {
         return new LeaderTransaction(caller, first, new History(), retryTimeout).step(statements, Write.End.COMMIT);
     }
 
+    /**
+     * Begins a transaction that records a migration when it commits, and takes the write lock.
+     *
+     * @throws SqlFailure of the kind {@code MIGRATED} if a migration with this id has been applied
+     */
+    public void beginMigration(Migrate migration) {
+        checkOpen();
+        if (transaction != null) {
+            throw new IllegalStateException("a migration cannot begin within a transaction");
+        }
+        Transaction begun = new Transaction(false, settings);
+        begun.used = true;
+        begun.onLeader =
+                new LeaderTransaction(caller, firstStep(settings).setMigration(migration), begun.history, retryTimeout);
+        begun.onLeader.step(List.of(), Write.End.NONE);
+        transaction = begun;
+    }
+
     private ParsedStatement parse(Statement statement) {
         checkOpen();
         ParsedStatement parsed = ParsedStatement.of(statement.getSql());

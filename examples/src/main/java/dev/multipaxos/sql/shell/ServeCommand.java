@@ -1,0 +1,85 @@
+package dev.multipaxos.sql.shell;
+
+import dev.multipaxos.Membership;
+import dev.multipaxos.sql.SqlDatabase;
+import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.transport.netty.Tls;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code sql serve}. */
+@Command(
+        name = "serve",
+        sortOptions = false,
+        description = "Runs one member until the process is stopped. By default, the cluster has only this member.",
+        footer = {"", "Example: sql serve /var/lib/sql --node 1 --members 1=db1:7001,2=db2:7001,3=db3:7001"})
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
+final class ServeCommand implements Callable<Integer> {
+    @Parameters(paramLabel = "DIRECTORY", description = "The member's data directory.")
+    private Path directory;
+
+    @Option(
+            names = "--node",
+            paramLabel = "N",
+            description = "This member's id. Required if there are several members.")
+    private @Nullable Integer node;
+
+    @Option(
+            names = "--members",
+            split = ",",
+            paramLabel = "N=HOST:PORT",
+            defaultValue = "1=127.0.0.1:7001",
+            description = "All initial members (default: ${DEFAULT-VALUE}).")
+    private String[] members;
+
+    @Option(
+            names = "--import",
+            paramLabel = "FILE",
+            description = "A SQLite file to start from. It is ignored once the cluster has imported a file.")
+    private @Nullable Path imported;
+
+    @Mixin
+    private TlsOptions tlsOptions;
+
+    @Spec
+    private CommandSpec spec;
+
+    /** Instantiated by picocli. */
+    ServeCommand() {}
+
+    @Override
+    public Integer call() throws IOException {
+        Membership membership = Membership.of(members);
+        if (node == null && members.length != 1) {
+            throw new ParameterException(spec.commandLine(), "specify with --node which of the members this is");
+        }
+        int id = node != null ? node : membership.members().get(0).id();
+        Tls tls = tlsOptions.tls();
+        PrintWriter out = spec.commandLine().getOut();
+        try (SqlDatabase database = SqlDatabase.builder(directory)
+                .member(id, membership)
+                .node(settings -> settings.transport(tls == null ? NettyTransport.tcp() : NettyTransport.tls(tls)))
+                .start()) {
+            Runtime.getRuntime().addShutdownHook(new Thread(database::close, "sql-shutdown"));
+            if (imported != null && database.importDatabase(imported)) {
+                out.println("imported " + imported);
+            }
+            out.println("member " + id + " of " + String.join(",", members) + " is running; press Ctrl-C to stop it");
+            new CountDownLatch(1).await();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,157 @@
+package dev.multipaxos.sql.shell;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.sql.SqlException;
+import dev.multipaxos.sql.machine.SqlCodec;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.session.RemoteEndpoint;
+import dev.multipaxos.sql.session.Sessions;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.transport.netty.Tls;
+import java.io.ByteArrayInputStream;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.Spec;
+
+/** The command line of {@code bin/sql}. */
+@Command(
+        name = "sql",
+        sortOptions = false,
+        description = "A shell for the replicated SQL database. Without SQL arguments, it reads standard input.",
+        synopsisSubcommandLabel = "[COMMAND]",
+        subcommands = {ServeCommand.class, ExportBackupCommand.class},
+        footer = {"", "Example: sql 127.0.0.1:7001 'SELECT count(*) FROM album'"},
+        exitCodeListHeading = "%nExit codes:%n",
+        exitCodeList = {
+            "0:success",
+            "1:a statement or command failed",
+            "2:the command line is invalid",
+            "3:no member responded, or the outcome is unknown"
+        })
+@SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields and reads the options.
+public final class SqlCommand implements Callable<Integer> {
+    private static final int FAILED = 1;
+    private static final int USAGE = 2;
+    private static final int UNAVAILABLE = 3;
+
+    @Parameters(index = "0", arity = "0..1", paramLabel = "HOST:PORT,...", description = "Some or all members.")
+    private @Nullable String servers;
+
+    @Parameters(index = "1..*", paramLabel = "SQL", description = "Statements or dot commands to run in order.")
+    private @Nullable List<String> statements;
+
+    @Option(names = "--csv", description = "Print rows as CSV instead of a table.")
+    private boolean csv;
+
+    @Mixin
+    private TlsOptions tlsOptions;
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            scope = ScopeType.INHERIT,
+            description = "Show this help and exit.")
+    private boolean help;
+
+    @Spec
+    private CommandSpec spec;
+
+    private final InputStream in;
+    private final boolean isTerminal;
+
+    private SqlCommand(InputStream in, boolean isTerminal) {
+        this.in = in;
+        this.isTerminal = isTerminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        if (servers == null) {
+            throw new ParameterException(
+                    spec.commandLine(), "specify the members as HOST:PORT,..., or start one with: sql serve DIRECTORY");
+        }
+        String[] addresses = servers.strip().split("\\s*,\\s*", -1);
+        Tls tls = tlsOptions.tls();
+        PaxosClient.Builder<Request, Answer> settings =
+                PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.ANSWERS).servers(addresses);
+        try (PaxosClient<Request, Answer> client = (tls == null ? settings : settings.tls(tls)).start();
+                Shell shell = new Shell(
+                        new Sessions(new RemoteEndpoint(client)),
+                        csv ? RowFormat.CSV : RowFormat.TABLE,
+                        spec.commandLine().getOut())) {
+            if (statements != null) {
+                byte[] script = String.join("\n;\n", statements).getBytes(StandardCharsets.UTF_8);
+                shell.run("the command line", new ByteArrayInputStream(script));
+            } else if (isTerminal) {
+                return shell.interact(in, spec.commandLine().getErr()) ? 0 : FAILED;
+            } else {
+                shell.run("standard input", in);
+            }
+            return 0;
+        }
+    }
+
+    /** Creates the command line. If the input is a terminal, the shell prompts, and continues after errors. */
+    static CommandLine commandLine(InputStream in, boolean isTerminal, PrintWriter out, PrintWriter err) {
+        return new CommandLine(new SqlCommand(in, isTerminal))
+                .setOut(out)
+                .setErr(err)
+                .setExpandAtFiles(false)
+                .setParameterExceptionHandler((failure, arguments) -> {
+                    String command = failure.getCommandLine().getCommandSpec().qualifiedName();
+                    err.println("sql: " + failure.getMessage() + ". See '" + command + " --help'");
+                    return USAGE;
+                })
+                .setExecutionExceptionHandler((failure, command, parsed) -> {
+                    out.flush();
+                    return report(failure, err);
+                });
+    }
+
+    private static int report(Exception failure, PrintWriter err) throws Exception {
+        if (failure instanceof PaxosException known) {
+            err.println("sql: " + known.getMessage());
+            boolean unavailable = known instanceof PaxosException.Unavailable || known.mayHaveBeenApplied();
+            return known instanceof PaxosException.InvalidConfiguration ? USAGE : unavailable ? UNAVAILABLE : FAILED;
+        } else if (failure instanceof SqlFailure || failure instanceof SqlException || failure instanceof IOException) {
+            String cause = failure instanceof NoSuchFileException
+                    ? "no such file: "
+                    : failure instanceof AccessDeniedException ? "permission denied: " : "";
+            err.println("sql: " + cause + failure.getMessage());
+            return FAILED;
+        }
+        throw failure;
+    }
+
+    /**
+     * Runs the command line and exits.
+     *
+     * @param arguments the command line, as described by {@code --help}
+     */
+    public static void main(String[] arguments) {
+        // Unlike System.out, this stream reports errors such as a full disk.
+        PrintWriter out = new PrintWriter(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
+        PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
+        System.exit(commandLine(System.in, Boolean.getBoolean("sql.terminal"), out, err)
+                .execute(arguments));
+    }
+}

@@ -1,0 +1,38 @@
+package dev.multipaxos.sql;
+
+import dev.multipaxos.sql.session.Sessions;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.transfer.Exporter;
+import dev.multipaxos.sql.transfer.Importer;
+import dev.multipaxos.sql.transfer.ScriptRunner;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** Runs scripts, imports and exports for members and clients, and converts their failures to those of the public API. */
+final class Transfers {
+    private Transfers() {}
+
+    static void runScript(Sessions sessions, Path script) throws IOException {
+        try {
+            ScriptRunner.run(sessions, script);
+        } catch (SqlFailure e) {
+            throw Conversions.exception(e.failure());
+        }
+    }
+
+    static boolean importDatabase(Sessions sessions, Path file, boolean waitsForCluster) throws IOException {
+        try {
+            return waitsForCluster ? Importer.runWhenAvailable(sessions, file) : Importer.run(sessions, file);
+        } catch (SqlFailure e) {
+            throw Conversions.exception(e.failure());
+        }
+    }
+
+    static void exportDatabase(Sessions sessions, Path file) throws IOException {
+        try {
+            Exporter.run(sessions, file);
+        } catch (SqlFailure e) {
+            throw Conversions.exception(e.failure());
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package dev.multipaxos.sql.transfer;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Limits;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.sql.SqlDatabase;
+import dev.multipaxos.storage.FileStorage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Exports the database in a backup. It restores the backup into a temporary cluster of one member, so the log is replayed
+ * exactly as a member would replay it, whatever its format.
+ */
+public final class BackupExporter {
+    private static final Membership MEMBERS = Membership.of("1=" + IsolatedTransport.ADDRESS);
+    private static final Duration REPLAY_DEADLINE = Duration.ofDays(1);
+
+    private BackupExporter() {}
+
+    public static void run(Restoration backup, Path file, Consumer<PaxosNode.Builder<?, ?>> settings)
+            throws IOException {
+        // The directory holds decrypted data. Only the owner has access to it.
+        Path directory = Files.createTempDirectory(TargetFile.checkNew(file), ".export-");
+        try {
+            backup.withAlpha(Limits.defaults().alpha())
+                    .restore(1, MEMBERS, "export", FileStorage.at(directory.resolve("log")));
+            try (SqlDatabase member = SqlDatabase.builder(directory)
+                    .member(1, MEMBERS)
+                    // The application's version does not affect SQL commands, and the member must not have a lower one.
+                    .node(node -> node.version(Integer.MAX_VALUE))
+                    .node(settings)
+                    .node(node -> node.storage(FileStorage.at(directory.resolve("log")))
+                            .transport(new IsolatedTransport()))
+                    .start()) {
+                member.node()
+                        .read(Consistency.LINEARIZABLE, () -> true, REPLAY_DEADLINE)
+                        .join();
+                member.exportDatabase(file);
+            }
+        } catch (PaxosException | CompletionException e) {
+            Throwable cause = e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
+            throw new IOException(
+                    "the backup cannot be replayed. Check that it is the backup of a SQL database: "
+                            + cause.getMessage(),
+                    cause);
+        } finally {
+            try (Stream<Path> all = Files.walk(directory)) {
+                for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(path);
+                }
+            }
+        }
+    }
+}

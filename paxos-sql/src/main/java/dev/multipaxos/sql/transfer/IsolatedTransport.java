@@ -1,0 +1,42 @@
+package dev.multipaxos.sql.transfer;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Transport;
+
+/** The transport of a cluster that has one member and no clients. It opens no port, so no other process can connect. */
+final class IsolatedTransport implements Transport {
+    /** The member's address, at which nothing listens. */
+    static final String ADDRESS = "127.0.0.1:1";
+
+    @Override
+    public int start(String bind, int frameBytesMax, Receiver receiver) {
+        return 1;
+    }
+
+    @Override
+    public void connect(int node, String address) {}
+
+    @Override
+    public boolean send(int node, Bytes head, Bytes body) {
+        return false;
+    }
+
+    @Override
+    public boolean sendBulk(int node, Bytes head, Bytes body) {
+        return false;
+    }
+
+    @Override
+    public boolean sendToClient(long connection, Bytes head, Bytes body) {
+        return false;
+    }
+
+    @Override
+    public void closeClient(long connection) {}
+
+    @Override
+    public void flush() {}
+
+    @Override
+    public void close() {}
+}

@@ -1,0 +1,95 @@
+package dev.multipaxos.sql.transfer;
+
+import dev.multipaxos.sql.proto.SqlProto.Cell;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SqlFunctions;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+
+/** Writes a new SQLite file, which appears under its name once it is complete and durable. */
+final class TargetFile implements CopyTarget {
+    private final Path file;
+    private final StatementCache statements;
+    private String previous = "";
+
+    private TargetFile(Path file, Connection connection) {
+        this.file = file;
+        this.statements = new StatementCache(connection);
+    }
+
+    /**
+     * Checks that a file can be created.
+     *
+     * @return its directory
+     */
+    static Path checkNew(Path file) throws IOException {
+        if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw new FileAlreadyExistsException(
+                    file.toString(), null, "the file already exists: remove it, or export to another name");
+        } else if (SourceFile.hasLog(file)) {
+            throw new IOException(file + "-wal or " + file + "-journal is left over from another database, and SQLite"
+                    + " would apply it to the new file: remove it, or export to another name");
+        }
+        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
+        if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
+            throw new IOException(file + " cannot be created, because " + directory + " is not a writable directory");
+        }
+        return directory;
+    }
+
+    static void write(Path file, DatabaseCopy copy) throws IOException {
+        Path directory = checkNew(file);
+        Path partial = Files.createTempFile(directory, ".export-", ".tmp"); // Only the owner has access to it.
+        try {
+            try (Connection connection = Connections.loader(partial)) {
+                SqlFunctions.addNewId(connection); // The schema may refer to it.
+                Connections.run(connection, "BEGIN");
+                copy.to(new TargetFile(file, connection));
+                Connections.run(connection, "COMMIT");
+            } catch (SQLException e) {
+                throw unwritable(file, e);
+            }
+            force(partial, StandardOpenOption.WRITE);
+            checkNew(file);
+            Files.move(partial, file);
+            if (!System.getProperty("os.name", "").startsWith("Windows")) { // Windows cannot open directories.
+                force(directory, StandardOpenOption.READ);
+            }
+        } finally {
+            Files.deleteIfExists(partial);
+        }
+    }
+
+    private static void force(Path path, StandardOpenOption mode) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, mode)) {
+            channel.force(true);
+        }
+    }
+
+    @Override
+    public void execute(String sql, List<Cell> arguments) throws IOException {
+        try {
+            statements.get(sql).run(arguments);
+            if (!sql.equals(previous)) { // A cached statement keeps its last values in memory.
+                statements.forget(previous);
+                previous = sql;
+            }
+        } catch (SQLException e) {
+            throw unwritable(file, e);
+        }
+    }
+
+    private static IOException unwritable(Path file, SQLException e) {
+        return new IOException(file + " cannot be written: " + Connections.saysBriefly(e), e);
+    }
+}
