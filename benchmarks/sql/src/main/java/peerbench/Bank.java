@@ -25,12 +25,23 @@ interface Bank extends AutoCloseable {
         return true;
     }
 
+    /** Prepares the bank for a step, for example by moving leadership to the intended node. */
+    default void beforeStep() throws Exception {}
+
+    /** Throws if the step that has just ended did not run in the intended deployment. */
+    default void afterStep() throws Exception {}
+
     /** Waits until each node has executed all acknowledged transfers, and returns the balances on each node. */
     List<long[]> balances() throws Exception;
 
     /** Returns whether this system reports {@link Outcome#conflicts}. */
     default boolean countsConflicts() {
         return true;
+    }
+
+    /** Returns whether the database itself needs JIT compilation, and therefore a long warm-up. */
+    default boolean runsOnJvm() {
+        return false;
     }
 
     String version() throws Exception;

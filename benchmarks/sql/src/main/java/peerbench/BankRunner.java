@@ -8,8 +8,6 @@ import java.util.Arrays;
  * table again from saved results. Exits with status 1 if a measurement failed, and with 2 if the arguments are invalid.
  */
 public final class BankRunner {
-    private static final Path DATA = Path.of("target", "data").toAbsolutePath();
-
     private BankRunner() {}
 
     public static void main(String[] words) throws Exception {
@@ -33,28 +31,42 @@ public final class BankRunner {
             System.exit(2);
             return;
         }
-        boolean failed = false;
+        boolean succeeded = plan.together()
+                ? new TogetherRun(comparison, plan, results).run()
+                : runSeparately(comparison, plan, results);
+        comparison.print(results.rows, System.out);
+        System.exit(succeeded ? 0 : 1); // A client thread may still be waiting for a response.
+    }
+
+    /** Starts each bank again in every round, and returns whether all measurements succeeded. */
+    private static boolean runSeparately(Comparison comparison, BankPlan plan, Results results) {
+        boolean succeeded = true;
         for (int round = 1; round <= plan.rounds(); round++) {
             for (Variant variant : plan.banks()) {
                 try {
                     measure(comparison, variant, plan, round, results);
                 } catch (Exception e) {
-                    failed = true;
-                    System.out.println("FAILED " + variant.text() + ": " + e);
+                    succeeded = false;
+                    report(variant, e);
                 }
             }
         }
-        comparison.print(results.rows, System.out);
-        System.exit(failed ? 1 : 0); // A client thread may still be waiting for a response.
+        return succeeded;
+    }
+
+    static void report(Variant variant, Exception failure) {
+        System.out.println("FAILED " + variant.text() + ": " + failure);
+        failure.printStackTrace();
     }
 
     private static void measure(Comparison comparison, Variant variant, BankPlan plan, int round, Results results)
             throws Exception {
-        Path folder = DATA.resolve(variant.peer());
+        Path folder = plan.folder(variant);
         Server.prepare(folder);
         try (Bank bank = comparison.bank(variant, folder)) {
             bank.open(Visit.ACCOUNTS, Visit.BALANCE, plan.mostClients());
-            comparison.measure(new Visit(variant, bank, plan, round, results));
+            Transfers transfers = new Transfers(bank, Visit.ACCOUNTS, Visit.BALANCE);
+            comparison.measure(new Visit(variant, bank, transfers, plan, round, results));
         }
         Cluster.delete(folder);
     }

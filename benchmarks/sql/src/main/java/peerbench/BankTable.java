@@ -13,6 +13,8 @@ import java.util.Map;
 
 /** Prints medians over the rounds. */
 final class BankTable {
+    private static final int WARM_JIT_PERCENT = 5;
+
     private BankTable() {}
 
     static void print(List<Map<String, String>> rows, PrintStream out) {
@@ -24,13 +26,14 @@ final class BankTable {
         }
         out.println();
         out.println("| system | version | clients | runs | transfers/s (min-max) | p50 us | p99 us"
-                + " | conflicts in 1,000 transfers | declined | CPU us/transfer | flushes/s | foreign CPU (cores) |");
-        out.println("|---|---|---|---|---|---|---|---|---|---|---|---|");
+                + " | conflicts in 1,000 transfers | declined | CPU us/transfer | JIT % of CPU"
+                + " | disk bytes/transfer | flushes/s | foreign CPU (cores) |");
+        out.println("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
         for (List<Map<String, String>> rounds : measurements.values()) {
             Map<String, String> any = rounds.get(0);
             String line = String.format(
                     Locale.ROOT,
-                    "| %s | %s | %s | %d | %.0f (%.0f-%.0f) | %.0f | %.0f | %.1f | %.0f | %.0f | %.0f | %.2f |",
+                    "| %s | %s | %s | %d | %.0f (%.0f-%.0f) | %.0f | %.0f | %.1f | %.0f | %.0f | %.1f | %.0f | %.0f | %.2f |",
                     any.get("variant"),
                     any.get("version"),
                     any.get("clients"),
@@ -43,9 +46,20 @@ final class BankTable {
                     median(rounds, "conflictsper1000"),
                     max(rounds, "declined"),
                     median(rounds, "cpuus"),
+                    median(rounds, "jitpercent"),
+                    median(rounds, "diskbytes"),
                     median(rounds, "flushps"),
                     max(rounds, "othercpu"));
             out.println(line.replace("NaN", "–"));
+        }
+        List<String> cold = measurements.values().stream()
+                .filter(rounds -> median(rounds, "jitpercent") >= WARM_JIT_PERCENT)
+                .map(rounds ->
+                        rounds.get(0).get("variant") + " (" + rounds.get(0).get("clients") + ")")
+                .toList();
+        if (!cold.isEmpty()) {
+            out.println("\nNot warm, because JIT compilation took at least " + WARM_JIT_PERCENT + " % of the CPU time: "
+                    + String.join(", ", cold));
         }
     }
 }

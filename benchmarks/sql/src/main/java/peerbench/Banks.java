@@ -2,7 +2,9 @@ package peerbench;
 
 import static peerbench.Comparison.flag;
 
+import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /** Maps the names on the command line to the SQL databases that can be measured. */
@@ -10,7 +12,7 @@ final class Banks implements Comparison {
 
     @Override
     public String names() {
-        return "paxos-sql, paxos-sql@allinone, galera, postgresql, sqlite";
+        return "paxos-sql, paxos-sql@allinone, paxos-jdbc, paxos-jdbc@embedded, galera, postgresql, sqlite";
     }
 
     @Override
@@ -18,10 +20,23 @@ final class Banks implements Comparison {
         return switch (system) {
             case "paxos-sql" -> new PaxosSqlServers(folder);
             case "paxos-sql@allinone" -> new PaxosSqlBank(folder, flag(options, "spread"));
+            case "paxos-jdbc" -> new RemoteJdbcBank(folder);
+            case "paxos-jdbc@embedded" -> new EmbeddedJdbcBank(folder);
             case "galera" -> new GaleraBank(folder, flag(options, "spread"));
             case "postgresql" -> new PostgreSqlBank(folder);
             case "sqlite" -> new SqliteBank(folder, flag(options, "force"));
             default -> null;
         };
+    }
+
+    @Override
+    public boolean acceptsStepSettings() {
+        return true;
+    }
+
+    @Override
+    public void print(List<Map<String, String>> rows, PrintStream out) {
+        BankTable.print(rows, out);
+        RatioTable.print(rows, out);
     }
 }

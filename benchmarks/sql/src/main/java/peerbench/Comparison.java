@@ -34,9 +34,17 @@ interface Comparison {
     }
 
     default void measure(Visit visit) throws Exception {
-        for (int clients : visit.plan.clients()) {
-            visit.record(visit.step("", clients, visit.plan.warmUpSeconds(), visit.plan.seconds()));
+        for (BankPlan.Step step : visit.plan.steps()) {
+            visit.record(visit.step(step, visit.plan.warmUpSeconds()));
         }
+    }
+
+    /**
+     * Returns whether {@code --workloads}, {@code --together} and {@code --settle} are valid. They do not apply to a
+     * comparison that overrides {@link #measure}.
+     */
+    default boolean acceptsStepSettings() {
+        return false;
     }
 
     default void print(List<Map<String, String>> rows, PrintStream out) {

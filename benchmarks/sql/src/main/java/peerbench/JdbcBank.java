@@ -8,7 +8,10 @@ import java.util.List;
 
 /** A bank whose nodes (servers or files) are accessed through JDBC. */
 abstract class JdbcBank implements Bank {
-    /** One connection to each node, for setup and checks. Transfers use other connections. */
+    /**
+     * One connection to each node, for setup and checks. Transfers use other connections. A subclass that leaves this
+     * list empty must override {@link #balances} and {@link #version}.
+     */
     final List<Connection> nodes = new ArrayList<>();
 
     private final List<Teller> tellers = new ArrayList<>();
@@ -16,8 +19,13 @@ abstract class JdbcBank implements Bank {
     /** Connects the clients to the nodes round-robin. {@code lock} is the locking clause for {@link Teller}. */
     final void connect(int clients, List<String> urls, String lock) throws SQLException {
         for (int client = 0; client < clients; client++) {
-            tellers.add(new Teller(DriverManager.getConnection(urls.get(client % urls.size())), lock));
+            addClient(DriverManager.getConnection(urls.get(client % urls.size())), lock);
         }
+    }
+
+    /** Adds a client, which owns the connection. */
+    final void addClient(Connection connection, String lock) throws SQLException {
+        tellers.add(new Teller(connection, lock));
     }
 
     @Override
@@ -25,11 +33,11 @@ abstract class JdbcBank implements Bank {
         return tellers.get(client % tellers.size()).transfer(from, to, amount);
     }
 
-    /** Waits until each node has executed all acknowledged transfers. */
-    abstract void catchUp() throws Exception;
+    /** Waits until the connections in {@link #nodes} see all acknowledged transfers. */
+    void catchUp() throws Exception {}
 
     @Override
-    public final List<long[]> balances() throws Exception {
+    public List<long[]> balances() throws Exception {
         catchUp();
         List<long[]> balances = new ArrayList<>();
         for (Connection node : nodes) {

@@ -69,8 +69,13 @@ final class PaxosSqlBank implements Bank {
     }
 
     @Override
+    public boolean runsOnJvm() {
+        return true;
+    }
+
+    @Override
     public String version() {
-        return "0.1.0-SNAPSHOT";
+        return PaxosSqlMember.VERSION;
     }
 
     @Override

@@ -3,9 +3,8 @@ package peerbench;
 import dev.multipaxos.sql.SqlBatch;
 import dev.multipaxos.sql.SqlClient;
 import dev.multipaxos.sql.SqlException;
+import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -13,26 +12,25 @@ import java.util.List;
  * report how many times a transaction was retried.
  */
 final class PaxosSqlServers implements Bank {
-    private final Path folder;
-    private final List<Proc> members = new ArrayList<>();
+    private final PaxosSqlProcesses members;
     private SqlClient client;
 
     PaxosSqlServers(Path folder) {
-        this.folder = folder;
+        members = new PaxosSqlProcesses(folder);
     }
 
     @Override
     public void open(int accounts, long balance, int clients) throws Exception {
         String[] founders = PaxosSqlBank.founders();
-        for (int id = 1; id <= founders.length; id++) {
-            List<String> words = new ArrayList<>(List.of(folder.toString(), Integer.toString(id)));
-            words.addAll(List.of(founders));
-            members.add(Server.java(folder, List.of("-Xmx1g"), PaxosSqlMember.class, words));
-        }
-        members.get(0).ask("open " + accounts + " " + balance, 60);
-        client = SqlClient.connect(Arrays.stream(founders)
-                .map(member -> member.substring(member.indexOf('=') + 1))
-                .toArray(String[]::new));
+        members.start(1, founders);
+        members.makeFirstLeader();
+        members.openAccounts(accounts, balance);
+        client = SqlClient.connect(PaxosSqlProcesses.addresses(founders));
+    }
+
+    @Override
+    public void beforeStep() throws Exception {
+        members.makeFirstLeader();
     }
 
     @Override
@@ -56,13 +54,7 @@ final class PaxosSqlServers implements Bank {
 
     @Override
     public List<long[]> balances() throws Exception {
-        List<long[]> balances = new ArrayList<>();
-        for (Proc member : members) {
-            String all = member.ask("balances", 60).get("balances");
-            balances.add(
-                    Arrays.stream(all.split(",")).mapToLong(Long::parseLong).toArray());
-        }
-        return balances;
+        return members.balances();
     }
 
     @Override
@@ -71,17 +63,20 @@ final class PaxosSqlServers implements Bank {
     }
 
     @Override
-    public String version() {
-        return "0.1.0-SNAPSHOT";
+    public boolean runsOnJvm() {
+        return true;
     }
 
     @Override
-    public void close() throws InterruptedException {
+    public String version() {
+        return PaxosSqlMember.VERSION;
+    }
+
+    @Override
+    public void close() throws IOException, InterruptedException {
         if (client != null) {
             client.close();
         }
-        for (Proc member : members) {
-            member.kill();
-        }
+        members.stop();
     }
 }

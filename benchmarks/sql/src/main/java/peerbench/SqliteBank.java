@@ -31,7 +31,4 @@ final class SqliteBank extends JdbcBank {
         Teller.openAccounts(file, accounts, balance);
         connect(1, List.of(url), "");
     }
-
-    @Override
-    void catchUp() {}
 }

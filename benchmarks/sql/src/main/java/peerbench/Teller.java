@@ -17,7 +17,6 @@ final class Teller implements AutoCloseable {
     /** {@code lock} is the clause that the database needs after a SELECT to lock the selected rows. It may be empty. */
     Teller(Connection connection, String lock) throws SQLException {
         this.connection = connection;
-        connection.setAutoCommit(false);
         // Lock the rows in id order, so that two transfers between the same accounts cannot deadlock.
         read = connection.prepareStatement("SELECT id, balance FROM account WHERE id IN (?, ?) ORDER BY id" + lock);
         change = connection.prepareStatement("UPDATE account SET balance = balance + ? WHERE id = ?");
@@ -26,6 +25,7 @@ final class Teller implements AutoCloseable {
         // resulting failure of the PREPARE.
         read.getParameterMetaData();
         change.getParameterMetaData();
+        connection.setAutoCommit(false);
     }
 
     static void openAccounts(Connection connection, int accounts, long balance) throws SQLException {

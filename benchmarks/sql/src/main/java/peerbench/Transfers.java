@@ -15,6 +15,7 @@ import peerbench.Bank.Outcome;
 
 /** Runs transfers between a bank's accounts from many concurrent clients, and tracks the expected balances. */
 final class Transfers {
+    private static final int HOT_ACCOUNT = 0;
     private static final long LARGEST_AMOUNT = 100;
     private static final long LAST_ANSWER_SECONDS = 60;
 
@@ -57,14 +58,19 @@ final class Transfers {
         }
     }
 
-    /** Runs the clients. Each client has its own thread and makes one transfer at a time. */
+    /** Runs the clients on spread accounts. */
     Answers run(int clients, double warmUpSeconds, double measuredSeconds) throws Exception {
+        return run(Workload.SPREAD, clients, warmUpSeconds, measuredSeconds);
+    }
+
+    /** Runs the clients. Each client has its own thread and makes one transfer at a time. */
+    Answers run(Workload workload, int clients, double warmUpSeconds, double measuredSeconds) throws Exception {
         phase = Phase.WARM_UP;
         ExecutorService threads = Executors.newFixedThreadPool(clients);
         CompletionService<Answers> ended = new ExecutorCompletionService<>(threads);
         for (int i = 0; i < clients; i++) {
             int client = i;
-            ended.submit(() -> call(client));
+            ended.submit(() -> call(workload, client));
         }
         try {
             letRun(ended, warmUpSeconds);
@@ -72,8 +78,9 @@ final class Transfers {
             Usage before = Usage.now();
             phase = Phase.MEASURED;
             letRun(ended, measuredSeconds);
-            phase = Phase.OVER;
+            // Sampling takes time. Each phase begins when a sample ends, so transfers and usage cover equal periods.
             all.usage = Usage.now().since(before);
+            phase = Phase.OVER;
             for (int i = 0; i < clients; i++) {
                 Future<Answers> one = ended.poll(LAST_ANSWER_SECONDS, TimeUnit.SECONDS);
                 if (one == null) {
@@ -96,15 +103,19 @@ final class Transfers {
         }
     }
 
-    private Answers call(int client) throws Exception {
+    private Answers call(Workload workload, int client) throws Exception {
         Answers answers = new Answers();
         ThreadLocalRandom random = ThreadLocalRandom.current();
         do {
-            int from = random.nextInt(due.length());
+            int from = workload == Workload.HOT ? HOT_ACCOUNT : random.nextInt(due.length());
             int to;
             do {
                 to = random.nextInt(due.length());
             } while (to == from || !bank.pairs(from, to));
+            if (workload == Workload.HOT && random.nextBoolean()) {
+                from = to;
+                to = HOT_ACCOUNT;
+            }
             long amount = 1 + random.nextLong(LARGEST_AMOUNT);
             long begin = System.nanoTime();
             Outcome outcome = bank.transfer(client, from, to, amount);
@@ -130,7 +141,8 @@ final class Transfers {
             }
             for (int account = 0; account < balances.length; account++) {
                 if (balances[account] != due.get(account)) {
-                    throw new IOException("node " + node + " has " + balances[account] + " in account " + account + ", but the acknowledged transfers should result in " + due.get(account));
+                    throw new IOException("node " + node + " has " + balances[account] + " in account " + account
+                            + ", but the acknowledged transfers should result in " + due.get(account));
                 }
             }
         }

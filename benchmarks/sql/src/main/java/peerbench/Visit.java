@@ -3,6 +3,8 @@ package peerbench;
 import static peerbench.Results.put;
 
 import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -14,6 +16,10 @@ final class Visit {
     static final int ACCOUNTS = 1_000;
     static final long BALANCE = 100_000;
 
+    /** Identifies the rows of this run, because several runs may append to one file. */
+    private static final String RUN =
+            Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
+
     final Bank bank;
     final BankPlan plan;
     final Transfers transfers;
@@ -21,20 +27,32 @@ final class Visit {
     private final int round;
     private final Results results;
 
-    Visit(Variant variant, Bank bank, BankPlan plan, int round, Results results) {
+    Visit(Variant variant, Bank bank, Transfers transfers, BankPlan plan, int round, Results results) {
         this.variant = variant;
         this.bank = bank;
         this.plan = plan;
         this.round = round;
         this.results = results;
-        this.transfers = new Transfers(bank, ACCOUNTS, BALANCE);
+        this.transfers = transfers;
     }
 
     /**
      * Runs transfers, checks the balances and returns the row. The suffix is appended to the system's name in the row.
      */
     Map<String, String> step(String suffix, int clients, double warmUpSeconds, double seconds) throws Exception {
-        Transfers.Answers answers = transfers.run(clients, warmUpSeconds, seconds);
+        return step(suffix, Workload.SPREAD, clients, warmUpSeconds, seconds);
+    }
+
+    /** Runs a step of the plan, checks the balances and returns the row. */
+    Map<String, String> step(BankPlan.Step step, double warmUpSeconds) throws Exception {
+        return step(step.workload().suffix, step.workload(), step.clients(), warmUpSeconds, plan.seconds());
+    }
+
+    private Map<String, String> step(
+            String suffix, Workload workload, int clients, double warmUpSeconds, double seconds) throws Exception {
+        bank.beforeStep();
+        Transfers.Answers answers = transfers.run(workload, clients, warmUpSeconds, seconds);
+        bank.afterStep();
         transfers.check();
         return row(suffix, clients, answers);
     }
@@ -52,6 +70,8 @@ final class Visit {
         }
         put(row, "declined", answers.declined);
         put(row, "cpuus", usage.ownCpuSeconds() * 1e6 / paid);
+        put(row, "jitpercent", 100 * usage.jitCpuSeconds() / usage.ownCpuSeconds());
+        put(row, "diskbytes", usage.writtenBytes() / paid);
         put(row, "flushps", usage.flushes() / usage.seconds());
         put(row, "othercpu", (usage.machineCpuSeconds() - usage.ownCpuSeconds()) / usage.seconds());
         return row;
@@ -63,6 +83,7 @@ final class Visit {
         row.put("variant", variant.text() + suffix);
         row.put("version", bank.version().replace(' ', '_'));
         row.put("clients", Integer.toString(clients));
+        row.put("run", RUN);
         row.put("round", Integer.toString(round));
         return row;
     }

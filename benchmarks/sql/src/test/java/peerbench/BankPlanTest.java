@@ -19,6 +19,29 @@ class BankPlanTest {
     }
 
     @Test
+    void a_round_runs_every_workload_with_every_number_of_clients() {
+        BankPlan plan = BankPlan.parse(new Banks(), "sqlite", "--together", "--workloads=spread,hot");
+
+        assertTrue(plan.together());
+        assertEquals(
+                List.of(
+                        new BankPlan.Step(64, Workload.SPREAD),
+                        new BankPlan.Step(64, Workload.HOT),
+                        new BankPlan.Step(1, Workload.SPREAD),
+                        new BankPlan.Step(1, Workload.HOT)),
+                plan.steps());
+    }
+
+    @Test
+    void systems_that_run_together_have_separate_directories() {
+        BankPlan plan = BankPlan.parse(new Banks(), "--together", "paxos-jdbc", "paxos-jdbc@embedded");
+
+        assertEquals(2, plan.banks().stream().map(plan::folder).distinct().count());
+        assertThrows(
+                IllegalArgumentException.class, () -> BankPlan.parse(new Banks(), "--together", "sqlite", "sqlite"));
+    }
+
+    @Test
     void an_invalid_argument_is_named_in_the_error() {
         for (String wrong : List.of(
                 "mysql",
@@ -28,6 +51,9 @@ class BankPlanTest {
                 "--clients",
                 "--clients=0",
                 "--rounds=2.5",
+                "--workloads=cold",
+                "--together=yes",
+                "--settle=soon",
                 "--warmup=10s")) {
             String complaint = assertThrows(
                             IllegalArgumentException.class, () -> BankPlan.parse(new Banks(), "sqlite", wrong))

@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,7 +46,7 @@ class TransfersTest {
 
     @Test
     void a_node_that_lost_money_is_reported() throws Exception {
-        Transfers transfers = new Transfers(new LeakingBank(), 2, 100);
+        Transfers transfers = new Transfers(new LeakingBank(2), 2, 100);
         transfers.check();
 
         transfers.run(1, 0, 0);
@@ -52,15 +55,36 @@ class TransfersTest {
         assertTrue(complaint.getMessage().startsWith("node 1 has "), complaint.getMessage());
     }
 
+    @Test
+    void every_transfer_of_the_hot_workload_uses_account_0() throws Exception {
+        LeakingBank bank = new LeakingBank(50);
+        Transfers transfers = new Transfers(bank, 50, 100);
+
+        for (int run = 0; run < 50; run++) { // Each run makes at least one transfer.
+            transfers.run(Workload.HOT, 1, 0, 0);
+        }
+
+        assertTrue(bank.pairs.stream().anyMatch(pair -> pair.get(0) == 0), "account 0 never paid");
+        assertTrue(bank.pairs.stream().anyMatch(pair -> pair.get(1) == 0), "account 0 was never paid");
+        assertTrue(bank.pairs.stream().allMatch(pair -> pair.contains(0)), bank.pairs.toString());
+    }
+
     /** A broken bank that debits the sender but never credits the receiver. */
     private static final class LeakingBank implements Bank {
-        private final long[] balances = {100, 100};
+        final Set<List<Integer>> pairs = new HashSet<>();
+        private final long[] balances;
+
+        LeakingBank(int accounts) {
+            balances = new long[accounts];
+            Arrays.fill(balances, 100);
+        }
 
         @Override
         public void open(int accounts, long balance, int clients) {}
 
         @Override
         public Outcome transfer(int client, int from, int to, long amount) {
+            pairs.add(List.of(from, to));
             balances[from] -= amount;
             return new Outcome(true, 0);
         }

@@ -1,0 +1,116 @@
+package peerbench;
+
+import java.io.PrintStream;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Prints each system's ratios to PostgreSQL, and the ratios of the hot row to spread accounts. A ratio is computed from
+ * two measurements of the same round, and the table shows the median and the quartiles over the rounds.
+ */
+final class RatioTable {
+    private static final String BASELINE = "postgresql";
+    private static final String TARGET_CLIENTS = "64";
+
+    /** The minimum throughput of each system with 64 clients on spread accounts, relative to the baseline. */
+    private static final Map<String, String> TARGETS =
+            Map.of("paxos-sql", "2", "paxos-jdbc@embedded", "1.5", "paxos-jdbc", "0.7");
+
+    private final List<Map<String, String>> rows;
+    private final StringBuilder lines = new StringBuilder();
+
+    private RatioTable(List<Map<String, String>> rows) {
+        this.rows = rows;
+    }
+
+    static void print(List<Map<String, String>> rows, PrintStream out) {
+        RatioTable table = new RatioTable(rows);
+        for (String clients : table.distinct("clients")) {
+            table.addRatiosToBaseline(Workload.SPREAD, clients);
+            table.addRatiosToBaseline(Workload.HOT, clients);
+            table.addHotRowRatios(clients);
+        }
+        if (!table.lines.isEmpty()) {
+            out.println("\n| ratio | of | clients | pairs | median (quartiles) | target |\n|---|---|---|---|---|---|");
+            out.print(table.lines);
+        }
+    }
+
+    private void addRatiosToBaseline(Workload workload, String clients) {
+        for (String system : systems()) {
+            if (system.equals(BASELINE)) {
+                continue;
+            }
+            boolean hasTarget = workload == Workload.SPREAD && TARGETS.containsKey(system);
+            String above = system + workload.suffix;
+            String below = BASELINE + workload.suffix;
+            if (clients.equals("1")) {
+                add(above, below, clients, "p50us", hasTarget ? "at most 1" : "");
+            } else {
+                boolean applies = hasTarget && clients.equals(TARGET_CLIENTS);
+                add(above, below, clients, "transfersps", applies ? "at least " + TARGETS.get(system) : "");
+            }
+        }
+    }
+
+    private void addHotRowRatios(String clients) {
+        for (String system : systems()) {
+            add(system + Workload.HOT.suffix, system, clients, "transfersps", TARGETS.containsKey(system) ? "1" : "");
+        }
+    }
+
+    private void add(String above, String below, String clients, String key, String target) {
+        Map<String, Double> divisors = byRound(below, clients, key);
+        double[] ratios = byRound(above, clients, key).entrySet().stream()
+                .filter(round -> divisors.containsKey(round.getKey()))
+                .mapToDouble(round -> round.getValue() / divisors.get(round.getKey()))
+                .toArray();
+        if (ratios.length == 0) {
+            return;
+        }
+        Arrays.sort(ratios);
+        lines.append(String.format(
+                Locale.ROOT,
+                "| %s / %s | %s | %s | %d | %.2f (%.2f-%.2f) | %s |%n",
+                above,
+                below,
+                key.equals("p50us") ? "p50 latency" : "transfers/s",
+                clients,
+                ratios.length,
+                quantile(ratios, 0.5),
+                quantile(ratios, 0.25),
+                quantile(ratios, 0.75),
+                target));
+    }
+
+    /** Returns a value for each round. A results file can hold several runs, so the key also identifies the run. */
+    private Map<String, Double> byRound(String variant, String clients, String key) {
+        Map<String, Double> values = new HashMap<>();
+        for (Map<String, String> row : rows) {
+            if (row.get("variant").equals(variant) && row.get("clients").equals(clients)) {
+                values.put(row.get("run") + "/" + row.get("round"), Double.parseDouble(row.get(key)));
+            }
+        }
+        return values;
+    }
+
+    private static double quantile(double[] sorted, double fraction) {
+        double position = fraction * (sorted.length - 1);
+        double lower = sorted[(int) position];
+        return lower + (position - (int) position) * (sorted[(int) Math.ceil(position)] - lower);
+    }
+
+    private List<String> systems() {
+        return distinct("variant").stream()
+                .map(variant -> variant.replace(Workload.HOT.suffix, ""))
+                .distinct()
+                .toList();
+    }
+
+    private List<String> distinct(String key) {
+        return rows.stream().map(row -> row.get(key)).distinct().toList();
+    }
+}

@@ -1,0 +1,62 @@
+package peerbench;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class RatioTableTest {
+    private final List<Map<String, String>> rows = new ArrayList<>();
+
+    @Test
+    void a_ratio_pairs_measurements_of_the_same_run_and_round() {
+        add("a", "postgresql", 64, 100, 200, 400);
+        add("a", "paxos-sql", 64, 400, 200, 800, 9999);
+        add("b", "paxos-sql", 64, 9999);
+
+        assertEquals(
+                List.of("| paxos-sql / postgresql | transfers/s | 64 | 3 | 2.00 (1.50-3.00) | at least 2 |"), ratios());
+    }
+
+    @Test
+    void one_client_is_compared_by_latency() {
+        add("a", "postgresql", 1, 1000);
+        add("a", "paxos-jdbc", 1, 2000);
+
+        assertEquals(
+                List.of("| paxos-jdbc / postgresql | p50 latency | 1 | 1 | 0.50 (0.50-0.50) | at most 1 |"), ratios());
+    }
+
+    @Test
+    void the_hot_row_is_compared_with_spread_accounts_of_the_same_system() {
+        add("a", "paxos-jdbc@embedded", 64, 1000);
+        add("a", "paxos-jdbc@embedded+hot", 64, 900);
+
+        assertEquals(
+                List.of("| paxos-jdbc@embedded+hot / paxos-jdbc@embedded | transfers/s | 64 | 1 | 0.90 (0.90-0.90)"
+                        + " | 1 |"),
+                ratios());
+    }
+
+    private void add(String run, String variant, int clients, double... ratePerRound) {
+        for (int round = 0; round < ratePerRound.length; round++) {
+            rows.add(Map.of(
+                    "run", run,
+                    "variant", variant,
+                    "clients", Integer.toString(clients),
+                    "round", Integer.toString(round + 1),
+                    "transfersps", Double.toString(ratePerRound[round]),
+                    "p50us", Double.toString(clients * 1e6 / ratePerRound[round])));
+        }
+    }
+
+    private List<String> ratios() {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        RatioTable.print(rows, new PrintStream(out, true));
+        return out.toString().lines().filter(line -> line.contains(" / ")).toList();
+    }
+}
