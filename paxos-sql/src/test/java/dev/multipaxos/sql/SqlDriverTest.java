@@ -149,7 +149,8 @@ class SqlDriverTest {
         for (String owner : List.of("node/1", "client/app", "client/viewer", "client/guest")) {
             openssl(request
                     + (" -CA ca.pem -CAkey ca.key -subj /CN=%1$s -keyout %1$s.key -out %1$s.pem"
-                                    + " -addext basicConstraints=CA:FALSE -addext subjectAltName=URI:multipaxos://test/%2$s")
+                                    + " -addext basicConstraints=CA:FALSE"
+                                    + " -addext subjectAltName=URI:multipaxos://test/%2$s")
                             .formatted(owner.replace('/', '-'), owner));
         }
         openssl("pkcs12 -export -in client-app.pem -inkey client-app.key -out app.p12 -passout pass:se&cret");

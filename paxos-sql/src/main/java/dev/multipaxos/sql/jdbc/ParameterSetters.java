@@ -22,7 +22,7 @@ import java.sql.Timestamp;
 import java.util.Calendar;
 import org.jspecify.annotations.Nullable;
 
-/** The setters of a prepared statement, which convert their values to cells. Like sqlite-jdbc, they ignore SQL types. */
+/** The setters of a prepared statement. Like those of sqlite-jdbc, they ignore the SQL types that callers pass. */
 abstract class ParameterSetters extends JdbcStatement implements PreparedStatement {
     private final DateCodec dates;
 
