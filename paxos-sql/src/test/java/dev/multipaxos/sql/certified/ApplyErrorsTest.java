@@ -1,12 +1,15 @@
-package dev.multipaxos.sql;
+package dev.multipaxos.sql.certified;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.sql.LocalMember;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Migrate;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Step;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Connections;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -57,17 +60,18 @@ class ApplyErrorsTest {
     }
 
     private void insertChain() {
-        member.transact(sql -> sql.update("WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n LIMIT 1200)"
-                + " INSERT INTO version SELECT i, i - 1 FROM n"));
+        member.transactInFormat1(
+                sql -> sql.update("WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n LIMIT 1200)"
+                        + " INSERT INTO version SELECT i, i - 1 FROM n"));
     }
 
     private void createVersions(String keyType) {
-        member.migrate(
+        member.migrateInFormat1(
                 "1",
                 "CREATE TABLE version(id " + keyType + " PRIMARY KEY, previous " + keyType
                         + " REFERENCES version ON DELETE CASCADE)",
                 "CREATE INDEX version_previous ON version(previous)");
-        member.transact(sql -> sql.update("INSERT INTO version VALUES(1, NULL), (5000, NULL)"));
+        member.transactInFormat1(sql -> sql.update("INSERT INTO version VALUES(1, NULL), (5000, NULL)"));
     }
 
     @ParameterizedTest
@@ -101,14 +105,14 @@ class ApplyErrorsTest {
             value = {"json(iif(up IS NULL, '{', '1')) | malformed JSON", "zeroblob(iif(up IS NULL, 2e9, 1)) | too big"})
     void a_delete_is_refused_if_an_index_expression_fails_for_a_concurrently_inserted_child(
             String expression, String error) throws IOException {
-        member.migrate(
+        member.migrateInFormat1(
                 "1",
                 "CREATE TABLE parent(id INTEGER PRIMARY KEY)",
                 "CREATE TABLE child(id INTEGER PRIMARY KEY, up REFERENCES parent ON DELETE SET NULL)",
                 "CREATE INDEX computed ON child(" + expression + ")");
-        member.transact(sql -> sql.update("INSERT INTO parent VALUES(1)"));
+        member.transactInFormat1(sql -> sql.update("INSERT INTO parent VALUES(1)"));
         Commit delete = trial("DELETE FROM parent");
-        member.transact(sql -> sql.update("INSERT INTO child VALUES(1, 1)"));
+        member.transactInFormat1(sql -> sql.update("INSERT INTO child VALUES(1, 1)"));
         byte[] before = member.dump();
         assertThat(apply(delete).getRefused()).contains(error);
         assertThat(member.dump()).isEqualTo(before);
@@ -117,9 +121,9 @@ class ApplyErrorsTest {
 
     @Test
     void a_migration_is_refused_if_its_index_fails_for_a_concurrently_inserted_row() throws IOException {
-        member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
-        Migrate index = member.machine().rehearse("2", List.of("CREATE INDEX padded ON t(zeroblob(v))"));
-        member.transact(sql -> sql.update("INSERT INTO t VALUES(1, 2000000000)"));
+        member.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+        Migrate index = member.migrationInFormat1("2", "CREATE INDEX padded ON t(zeroblob(v))");
+        member.transactInFormat1(sql -> sql.update("INSERT INTO t VALUES(1, 2000000000)"));
         log.add(List.of(Request.newBuilder().setMigrate(index).build()));
         assertThat(member.catchUp().get(0).getRefused()).contains("too big");
         assertThat(apply(trial("DELETE FROM t")).hasCommitted()).isTrue();
@@ -128,17 +132,18 @@ class ApplyErrorsTest {
 
     @Test
     void a_migration_that_cannot_be_prepared_is_refused() {
-        Migrate valid = member.machine().rehearse("1", List.of("CREATE TABLE t(id INTEGER PRIMARY KEY)"));
+        Migrate valid = member.migrationInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
         log.add(List.of(Request.newBuilder()
                 .setMigrate(valid.toBuilder().addStatements("DROP TABLE missing"))
                 .build()));
         assertThat(member.catchUp().get(0).getRefused()).contains("no such table: missing");
-        assertThat(member.migrate("1", valid.getStatements(0)).hasCommitted()).isTrue();
+        assertThat(member.migrateInFormat1("1", valid.getStatements(0)).hasCommitted())
+                .isTrue();
     }
 
     @Test
     void a_type_mismatch_does_not_break_later_writes_to_the_table() {
-        member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
+        member.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
         Commit insert = trial("INSERT INTO t VALUES(1)");
         Commit wrong = insert.toBuilder()
                 .setSteps(0, Step.newBuilder().addValues(Cells.of("text")))

@@ -1,15 +1,14 @@
-package dev.multipaxos.sql;
+package dev.multipaxos.sql.certified;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.sql.LocalMember;
+import dev.multipaxos.sql.SqlException;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
-import dev.multipaxos.sql.proto.SqlProto.Migrate;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -18,12 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.sqlite.SQLiteConnection;
 
-/**
- * Tests migrations that can occur in logs written by earlier versions. The current version tries a migration out before
- * proposing it, and refuses these migrations in that trial run.
- */
+/** Tests migrations that can occur in logs written by earlier versions, and whose outcome must never change. */
 class OldMigrationsTest {
     private static final String TABLE = "CREATE TABLE Offer(id INTEGER PRIMARY KEY, ends TEXT)";
 
@@ -42,29 +37,9 @@ class OldMigrationsTest {
         member.close();
     }
 
-    /** Appends the second migration directly to the log, bypassing the checks that a trial run makes. */
-    private Answer applyUnchecked(String first, String... statements) throws SQLException {
-        try (Connection empty = Connections.inMemory()) {
-            for (SqlText statement : SqlText.statements(first)) {
-                Connections.run(empty, statement.text());
-            }
-            for (String statement : statements) {
-                Connections.run(empty, statement);
-            }
-            Migrate.Builder migration = Migrate.newBuilder()
-                    .setId("2")
-                    .setSchema(1)
-                    .addAllStatements(List.of(statements))
-                    .setDigest(Schema.digest(empty))
-                    .setEngine(((SQLiteConnection) empty).libversion());
-            log.add(List.of(Request.newBuilder().setMigrate(migration).build()));
-        }
-        return member.catchUp().get(0);
-    }
-
     private void createOffer(String ends) {
-        member.migrate("1", TABLE);
-        member.transact(sql -> sql.update("INSERT INTO offer VALUES(1, ?), (2, NULL)", ends));
+        member.migrateInFormat1("1", TABLE);
+        member.transactInFormat1(sql -> sql.update("INSERT INTO offer VALUES(1, ?), (2, NULL)", ends));
     }
 
     @ParameterizedTest
@@ -79,11 +54,12 @@ class OldMigrationsTest {
             })
     void a_check_constraint_that_held_at_log_time_is_added_on_a_later_replay(String alter) throws Exception {
         createOffer("1980-01-01");
-        member.machine().reader().close(); // A pooled connection has now cached the old schema.
-        assertThat(applyUnchecked(TABLE, alter).hasCommitted()).isTrue();
-        assertThatThrownBy(() -> member.transact(sql -> sql.update("INSERT INTO offer VALUES(3, '2999-01-01')")))
+        member.query("SELECT * FROM offer"); // A pooled connection has now cached the old schema.
+        assertThat(member.migrateInFormat1("2", alter).hasCommitted()).isTrue();
+        assertThatThrownBy(
+                        () -> member.transactInFormat1(sql -> sql.update("INSERT INTO offer VALUES(3, '2999-01-01')")))
                 .hasMessageContaining("in a CHECK constraint");
-        assertThat(member.migrate("3", "CREATE TABLE other(id INTEGER PRIMARY KEY)")
+        assertThat(member.migrateInFormat1("3", "CREATE TABLE other(id INTEGER PRIMARY KEY)")
                         .hasCommitted())
                 .isTrue();
         try (LocalMember joiner = new LocalMember(directory.resolve("joiner"), log)) {
@@ -93,9 +69,9 @@ class OldMigrationsTest {
     }
 
     @Test
-    void a_check_constraint_that_failed_at_log_time_is_refused_on_a_later_replay() throws SQLException {
+    void a_check_constraint_that_failed_at_log_time_is_refused_on_a_later_replay() {
         createOffer("1980-01-01");
-        assertThat(applyUnchecked(TABLE, "ALTER TABLE offer ADD CHECK(ends < datetime('now'))")
+        assertThat(member.migrateInFormat1("2", "ALTER TABLE offer ADD CHECK(ends < datetime('now'))")
                         .getRefused())
                 .isEqualTo("constraint failed");
     }
@@ -103,7 +79,7 @@ class OldMigrationsTest {
     @Test
     void a_check_that_reads_the_clock_through_a_column_uses_log_time() {
         createOffer("now");
-        assertThat(member.migrate("2", "ALTER TABLE offer ADD CHECK(date(ends) > '2000')")
+        assertThat(member.migrateInFormat1("2", "ALTER TABLE offer ADD CHECK(date(ends) > '2000')")
                         .getRefused())
                 .isEqualTo("constraint failed");
     }
@@ -111,10 +87,12 @@ class OldMigrationsTest {
     @Test
     void a_check_with_a_date_function_but_no_clock_is_added_and_enforced() {
         createOffer("1980-01-01");
-        assertThat(member.migrate("2", "ALTER TABLE offer ADD CHECK(date(ends, '+1 day') > '1980' AND ends <> 'now')")
+        assertThat(member.migrateInFormat1(
+                                "2", "ALTER TABLE offer ADD CHECK(date(ends, '+1 day') > '1980' AND ends <> 'now')")
                         .hasCommitted())
                 .isTrue();
-        assertThatThrownBy(() -> member.transact(sql -> sql.update("INSERT INTO offer VALUES(3, '1975-01-01')")))
+        assertThatThrownBy(
+                        () -> member.transactInFormat1(sql -> sql.update("INSERT INTO offer VALUES(3, '1975-01-01')")))
                 .isInstanceOf(SqlException.Constraint.class);
     }
 
@@ -122,24 +100,25 @@ class OldMigrationsTest {
     void a_replayed_check_is_rolled_back_when_a_later_statement_fails() throws Exception {
         createOffer("1980-01-01");
         byte[] before = member.dump();
-        Answer answer = applyUnchecked(
-                TABLE,
+        Answer answer = member.migrateInFormat1(
+                "2",
                 "ALTER TABLE offer ADD CHECK(ends > datetime('now'))",
                 "CREATE UNIQUE INDEX one_row ON offer(id > 0)");
         assertThat(answer.getRefused()).contains("UNIQUE");
         assertThat(member.dump()).isEqualTo(before);
-        assertThat(member.transact(sql -> sql.update("INSERT INTO offer VALUES(3, '1960')"))
+        assertThat(member.transactInFormat1(sql -> sql.update("INSERT INTO offer VALUES(3, '1960')"))
                         .hasCommitted())
                 .isTrue();
     }
 
     @Test
-    void replaying_the_drop_of_a_parent_table_deletes_the_child_rows_as_on_the_other_members() throws SQLException {
+    void replaying_the_drop_of_a_parent_table_deletes_the_child_rows_as_on_the_other_members() {
         String tables = TABLE + "; CREATE TABLE bid(id INTEGER PRIMARY KEY, offer REFERENCES offer ON DELETE CASCADE)";
-        member.migrate("1", tables);
-        member.transact(
+        member.migrateInFormat1("1", tables);
+        member.transactInFormat1(
                 sql -> sql.update("INSERT INTO offer VALUES(1, '')") + sql.update("INSERT INTO bid VALUES(1, 1)"));
-        assertThat(applyUnchecked(tables, "DROP TABLE offer").hasCommitted()).isTrue();
+        assertThat(member.migrateInFormat1("2", "DROP TABLE offer").hasCommitted())
+                .isTrue();
         assertThat(member.query("SELECT * FROM bid")).isEmpty();
     }
 }

@@ -1,4 +1,4 @@
-package dev.multipaxos.sql;
+package dev.multipaxos.sql.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,8 +1,11 @@
-package dev.multipaxos.sql;
+package dev.multipaxos.sql.certified;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.sql.LocalMember;
+import dev.multipaxos.sql.SqlException;
+import dev.multipaxos.sql.SqlTransaction;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,8 +27,8 @@ class WorkLimitTest {
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         member = new LocalMember(directory, log);
-        member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER, text TEXT)");
-        member.transact(sql -> sql.update("INSERT INTO t(v) VALUES(1), (1), (1), (1)"));
+        member.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER, text TEXT)");
+        member.transactInFormat1(sql -> sql.update("INSERT INTO t(v) VALUES(1), (1), (1), (1)"));
     }
 
     @AfterEach
@@ -35,16 +38,16 @@ class WorkLimitTest {
 
     @Test
     void rows_that_would_fill_the_heap_are_refused() {
-        member.transact(sql -> sql.update("UPDATE t SET text = printf('%.*c', 9000000, 'x')"));
+        member.transactInFormat1(sql -> sql.update("UPDATE t SET text = printf('%.*c', 9000000, 'x')"));
         for (String sql : List.of(
                 "SELECT a.text FROM t a, t b",
                 "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 3000) SELECT zeroblob(100000) FROM n",
                 "UPDATE t SET v = 2 RETURNING id")) {
-            assertThatThrownBy(() -> member.transact(run -> run.query(sql)))
+            assertThatThrownBy(() -> member.transactInFormat1(run -> run.query(sql)))
                     .isInstanceOf(SqlException.Failed.class)
                     .hasMessageContaining("exceeds the work that a member may do between two commands");
         }
-        assertThat(member.transact(run -> run.update("UPDATE t SET v = 5 WHERE id < 3"))
+        assertThat(member.transactInFormat1(run -> run.update("UPDATE t SET v = 5 WHERE id < 3"))
                         .hasCommitted())
                 .isTrue();
         assertThat(member.query("SELECT sum(v) AS v FROM t").toString()).isEqualTo("[{v=12}]");
@@ -56,7 +59,7 @@ class WorkLimitTest {
                 sql -> sql.query("UPDATE t SET v = 7"),
                 sql -> sql.update("UPDATE t SET v = 7 RETURNING id"),
                 sql -> sql.queryLong("UPDATE t SET v = 7 WHERE id < 3 RETURNING id"))) {
-            assertThatThrownBy(() -> member.transact(sql -> {
+            assertThatThrownBy(() -> member.transactInFormat1(sql -> {
                         assertThatThrownBy(() -> wrong.run(sql)).isInstanceOf(SqlException.Failed.class);
                         return sql.update("UPDATE t SET v = 8 WHERE id = 1");
                     }))

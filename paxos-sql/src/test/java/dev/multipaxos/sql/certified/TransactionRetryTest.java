@@ -1,9 +1,12 @@
-package dev.multipaxos.sql;
+package dev.multipaxos.sql.certified;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.sql.SqlStateMachine.Rehearsed;
+import dev.multipaxos.sql.LocalMember;
+import dev.multipaxos.sql.SqlException;
+import dev.multipaxos.sql.SqlTransaction;
+import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +27,7 @@ class TransactionRetryTest {
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         member = new LocalMember(directory, log);
-        member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER, up INTEGER REFERENCES t(id))");
+        member.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER, up INTEGER REFERENCES t(id))");
     }
 
     @AfterEach
@@ -43,7 +46,7 @@ class TransactionRetryTest {
                     Rehearsed<Long> found = member.rehearse(transaction);
                     rehearsed.add(found);
                     if (rehearsed.size() <= disturbances) {
-                        member.transact(others);
+                        member.transactInFormat1(others);
                     }
                     return CompletableFuture.completedFuture(
                             new TransactionRetry.Attempt<>(rehearsed.size() * 1L, found.commit()));

@@ -1,11 +1,17 @@
-package dev.multipaxos.sql;
+package dev.multipaxos.sql.certified;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.sql.SqlException;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SqlFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -55,6 +61,14 @@ class TrialLimitsTest {
         return begin(() -> 0, () -> Long.MAX_VALUE);
     }
 
+    private static Result query(SpeculativeTransaction trial, String sql, Object... arguments) {
+        return trial.execute(Statement.newBuilder()
+                .setSql(sql)
+                .addAllArguments(Cells.ofArguments(arguments))
+                .setQuery(true)
+                .build());
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -66,7 +80,7 @@ class TrialLimitsTest {
             })
     void a_statement_that_needs_too_much_heap_fails(String sql, String message) throws SQLException {
         SpeculativeTransaction trial = begin();
-        assertThatThrownBy(() -> trial.run(sql, List.of(), outcome -> outcome))
+        assertThatThrownBy(() -> query(trial, sql))
                 .isInstanceOf(SqlException.Failed.class)
                 .hasMessageContaining(message);
     }
@@ -74,15 +88,16 @@ class TrialLimitsTest {
     @Test
     void a_statement_with_too_many_tokens_is_refused() throws SQLException {
         SpeculativeTransaction trial = begin();
-        assertThatThrownBy(() -> trial.query("SELECT 1 IN (" + "1,".repeat(100_000) + "1)"))
-                .isInstanceOf(SqlException.Refused.class)
+        assertThatThrownBy(() -> query(trial, "SELECT 1 IN (" + "1,".repeat(100_000) + "1)"))
+                .isInstanceOfSatisfying(
+                        SqlFailure.class, e -> assertThat(e.kind()).isEqualTo(Failure.Kind.REFUSED))
                 .hasMessageContaining("too long for this member's heap");
     }
 
     @Test
     void an_error_that_quotes_a_large_value_is_shortened() throws SQLException {
         SpeculativeTransaction trial = begin();
-        assertThatThrownBy(() -> trial.query("SELECT json_extract('{}', printf('%.*c', 500000, 'x'))"))
+        assertThatThrownBy(() -> query(trial, "SELECT json_extract('{}', printf('%.*c', 500000, 'x'))"))
                 .satisfies(e ->
                         assertThat(e.getMessage()).startsWith("bad JSON path").hasSizeLessThan(3_000));
     }
@@ -91,9 +106,9 @@ class TrialLimitsTest {
     void large_statements_and_arguments_do_not_stay_in_the_cache() throws SQLException {
         SpeculativeTransaction trial = begin();
         String large = "SELECT length('" + "x".repeat(100_000) + "')";
-        trial.queryLong(large);
-        trial.queryLong("SELECT length(?)", (Object) new byte[100_000]);
-        trial.queryLong("SELECT abs(?)", 1);
+        query(trial, large);
+        query(trial, "SELECT length(?)", (Object) new byte[100_000]);
+        query(trial, "SELECT abs(?)", 1);
         assertThat(statements.has(large)).isFalse();
         assertThat(statements.has("SELECT length(?)")).isFalse();
         assertThat(statements.has("SELECT abs(?)")).isTrue();
@@ -103,7 +118,7 @@ class TrialLimitsTest {
     void a_statement_with_few_but_slow_instructions_is_interrupted() throws SQLException {
         AtomicLong nanos = new AtomicLong();
         SpeculativeTransaction trial = begin(() -> nanos.addAndGet(TimeUnit.SECONDS.toNanos(1)), () -> Long.MAX_VALUE);
-        assertThatThrownBy(() -> trial.queryLong(NUMBERS + "SELECT count(*) FROM n"))
+        assertThatThrownBy(() -> query(trial, NUMBERS + "SELECT count(*) FROM n"))
                 .hasMessageContaining("exceeds the work that a member may do");
     }
 
@@ -111,9 +126,10 @@ class TrialLimitsTest {
     void time_between_statements_does_not_count_toward_the_time_limit() throws SQLException {
         AtomicLong nanos = new AtomicLong();
         SpeculativeTransaction trial = begin(nanos::get, () -> Long.MAX_VALUE);
-        trial.queryLong("SELECT 1");
+        query(trial, "SELECT 1");
         nanos.addAndGet(TimeUnit.HOURS.toNanos(1));
-        assertThat(trial.queryLong(NUMBERS + "SELECT count(*) FROM n")).isEqualTo(20_000);
+        assertThat(query(trial, NUMBERS + "SELECT count(*) FROM n").getRows(0).getCellsList())
+                .containsExactly(Cells.of(20_000));
     }
 
     @Test
@@ -122,7 +138,7 @@ class TrialLimitsTest {
         AtomicLong free = new AtomicLong(1_000);
         SpeculativeTransaction trial =
                 begin(() -> nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(10)), () -> free.addAndGet(-100));
-        assertThatThrownBy(() -> trial.queryLong(NUMBERS + "SELECT count(*) FROM n"))
+        assertThatThrownBy(() -> query(trial, NUMBERS + "SELECT count(*) FROM n"))
                 .hasMessageContaining("free disk space");
         assertThat(free).hasValue(400);
     }

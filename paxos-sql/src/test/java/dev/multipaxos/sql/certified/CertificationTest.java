@@ -1,9 +1,11 @@
-package dev.multipaxos.sql;
+package dev.multipaxos.sql.certified;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.sql.SqlStateMachine.Rehearsed;
+import dev.multipaxos.sql.LocalMember;
+import dev.multipaxos.sql.SqlException;
+import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.IOException;
@@ -27,12 +29,12 @@ class CertificationTest {
     void open(@TempDir Path scratch) throws IOException {
         directory = scratch;
         member = new LocalMember(directory, log);
-        member.migrate(
+        member.migrateInFormat1(
                 "1",
                 "CREATE TABLE parent(id INTEGER PRIMARY KEY); CREATE TABLE child(id INTEGER PRIMARY KEY,"
                         + " up INTEGER REFERENCES parent(id) ON DELETE CASCADE); CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER)");
-        member.transact(sql -> sql.update("INSERT INTO parent VALUES(1), (2)"));
-        member.transact(sql -> sql.update("INSERT INTO t VALUES(1, 1), (2, 2)"));
+        member.transactInFormat1(sql -> sql.update("INSERT INTO parent VALUES(1), (2)"));
+        member.transactInFormat1(sql -> sql.update("INSERT INTO t VALUES(1, 1), (2, 2)"));
     }
 
     @AfterEach
@@ -48,7 +50,7 @@ class CertificationTest {
     @Test
     void a_cascading_delete_of_a_concurrently_inserted_child_marks_the_child_table_as_changed() {
         Rehearsed<Long> removing = member.rehearse(sql -> sql.update("DELETE FROM parent WHERE id = 1"));
-        member.transact(sql -> sql.update("INSERT INTO child VALUES(1, 1)"));
+        member.transactInFormat1(sql -> sql.update("INSERT INTO child VALUES(1, 1)"));
         Rehearsed<Long> relying = member.rehearse(sql -> {
             sql.relyOn("child");
             return sql.update("UPDATE t SET v = (SELECT count(*) FROM child)");
@@ -60,8 +62,8 @@ class CertificationTest {
 
     @Test
     void a_change_just_before_a_transaction_starts_does_not_conflict_with_rely_on() {
-        member.transact(sql -> sql.update("UPDATE t SET v = 3"));
-        assertThat(member.transact(sql -> {
+        member.transactInFormat1(sql -> sql.update("UPDATE t SET v = 3"));
+        assertThat(member.transactInFormat1(sql -> {
                             sql.relyOn("t");
                             return sql.update("INSERT INTO parent VALUES(3)");
                         })
@@ -75,7 +77,7 @@ class CertificationTest {
             sql.relyOn("t");
             return sql.update("INSERT INTO parent VALUES(3)");
         });
-        member.transact(sql -> sql.update("UPDATE t SET v = 3"));
+        member.transactInFormat1(sql -> sql.update("UPDATE t SET v = 3"));
         member.close();
         member = new LocalMember(directory, log);
         assertThat(execute(relying).getConflict()).isEqualTo("something in t has changed");
@@ -83,7 +85,7 @@ class CertificationTest {
 
     @Test
     void a_row_that_moved_to_another_key_may_change_again_in_the_same_transaction() {
-        Answer answer = member.transact(sql -> sql.update("UPDATE t SET id = id + 10")
+        Answer answer = member.transactInFormat1(sql -> sql.update("UPDATE t SET id = id + 10")
                 + sql.update("UPDATE t SET v = v + 10")
                 + sql.update("INSERT INTO t VALUES(1, 0)")
                 + sql.update("UPDATE t SET v = 5 WHERE id = 1"));
@@ -93,13 +95,13 @@ class CertificationTest {
 
     @Test
     void a_parent_may_be_replaced_while_it_has_children() {
-        member.migrate(
+        member.migrateInFormat1(
                 "2",
                 "CREATE TABLE boss(id INTEGER PRIMARY KEY, name TEXT UNIQUE); CREATE TABLE worker(id INTEGER PRIMARY KEY,"
                         + " boss INTEGER REFERENCES boss(id))");
-        member.transact(sql -> sql.update("INSERT INTO boss VALUES(1, 'a'), (2, 'b'), (3, 'c')"));
-        member.transact(sql -> sql.update("INSERT INTO worker VALUES(1, 1)"));
-        assertThat(member.transact(sql -> sql.update("REPLACE INTO boss VALUES(1, 'b'), (3, 'a')"))
+        member.transactInFormat1(sql -> sql.update("INSERT INTO boss VALUES(1, 'a'), (2, 'b'), (3, 'c')"));
+        member.transactInFormat1(sql -> sql.update("INSERT INTO worker VALUES(1, 1)"));
+        assertThat(member.transactInFormat1(sql -> sql.update("REPLACE INTO boss VALUES(1, 'b'), (3, 'a')"))
                         .hasCommitted())
                 .isTrue();
         assertThat(member.query("SELECT * FROM boss").toString()).isEqualTo("[{id=1, name='b'}, {id=3, name='a'}]");
@@ -108,9 +110,9 @@ class CertificationTest {
 
     @Test
     void a_failed_statement_rolls_back_the_rows_that_it_has_already_changed() {
-        member.migrate("2", "CREATE TABLE c(id INTEGER PRIMARY KEY, v INTEGER CHECK(v < 9))");
-        member.transact(sql -> sql.update("INSERT INTO c VALUES(1, 1), (2, 5)"));
-        member.transact(sql -> {
+        member.migrateInFormat1("2", "CREATE TABLE c(id INTEGER PRIMARY KEY, v INTEGER CHECK(v < 9))");
+        member.transactInFormat1(sql -> sql.update("INSERT INTO c VALUES(1, 1), (2, 5)"));
+        member.transactInFormat1(sql -> {
             assertThatThrownBy(() -> sql.update("UPDATE c SET v = v * 2")).isInstanceOf(SqlException.Constraint.class);
             return sql.update("UPDATE t SET v = 7 WHERE id = 1");
         });
@@ -120,7 +122,8 @@ class CertificationTest {
 
     @Test
     void a_concurrent_unique_violation_is_refused_despite_on_conflict_ignore() {
-        member.migrate("2", "CREATE TABLE paid(id INTEGER PRIMARY KEY, number INTEGER UNIQUE ON CONFLICT IGNORE)");
+        member.migrateInFormat1(
+                "2", "CREATE TABLE paid(id INTEGER PRIMARY KEY, number INTEGER UNIQUE ON CONFLICT IGNORE)");
         Rehearsed<Long> first = member.rehearse(
                 sql -> sql.update("INSERT INTO paid VALUES(1, 7)") + sql.update("UPDATE t SET v = v - 1 WHERE id = 1"));
         Rehearsed<Long> second = member.rehearse(
@@ -134,7 +137,7 @@ class CertificationTest {
     void a_transaction_that_ran_against_an_older_schema_conflicts() {
         Rehearsed<Long> old = member.rehearse(sql -> sql.update("INSERT INTO t VALUES(3, 3)"));
         // Creating table a changes the number of table t.
-        member.migrate("2", "CREATE TABLE a(id INTEGER PRIMARY KEY, v INTEGER)");
+        member.migrateInFormat1("2", "CREATE TABLE a(id INTEGER PRIMARY KEY, v INTEGER)");
         assertThat(execute(old).getConflict()).isEqualTo("the schema has changed");
         assertThat(member.query("SELECT id FROM a")).isEmpty();
     }
@@ -142,7 +145,7 @@ class CertificationTest {
     @Test
     void a_duplicate_migration_is_applied_once() {
         Request twice = Request.newBuilder()
-                .setMigrate(member.machine().rehearse("2", List.of("CREATE TABLE a(id INTEGER PRIMARY KEY)")))
+                .setMigrate(member.migrationInFormat1("2", "CREATE TABLE a(id INTEGER PRIMARY KEY)"))
                 .build();
         log.add(List.of(twice, twice));
         List<Answer> answers = member.catchUp();
