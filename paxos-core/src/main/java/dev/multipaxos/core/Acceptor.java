@@ -58,8 +58,8 @@ final class Acceptor {
         UnknownSlots unknown = log.unknown().within(Math.max(covered, learner.chosenUpTo() + 1), Long.MAX_VALUE);
         Answer answer = new Answer(from, message, effects);
         List<Unknown> before =
-                // This list collects the ranges of lost slots that follow the last chunk sent. They lie outside the
-                // slot range of every chunk, and the next chunk lists them separately as unknown.
+                // The ranges of lost slots since the last chunk. No chunk covers them, so the next chunk lists them as
+                // unknown.
                 new ArrayList<>();
         for (Unknown lost : unknown.ranges()) {
             if (covered < lost.first()) {

@@ -135,10 +135,11 @@ final class CatchUp {
     }
 
     /**
-     * Returns the last slot that a member may have, as far as this node knows. The slots after a lost range are usually
-     * on this node's own disk. The members' reports are not conclusive. A member that reported a slot as chosen may
-     * since have lost the slot. Conversely, a member that has the slot may never have reported it to this node, because
-     * followers do not report to each other.
+     * Returns the last slot that a member may have, as far as this node knows. This node itself is a source only for
+     * lost slots, because its disk usually still has the slots after a lost range.
+     *
+     * <p>For other members, their reports are used until a request goes unanswered. Reports are not conclusive: a
+     * member may since have lost a slot that it reported, and followers do not report to each other at all.
      */
     private long reach(Fetch fetch, int seat) {
         if (members.node(seat) == self) {
@@ -161,8 +162,8 @@ final class CatchUp {
 
     /**
      * Immediately sends the requested slots that are in memory, and reads the other requested slots from the journal.
-     * One request must be served from both sources. Under load, more slots are evicted from memory while the journal is
-     * being read. If each request were served from only one source, the requester would never catch up.
+     * The slots in memory must not wait for a second request. Under load, they would be evicted while the journal is
+     * being read, and the requester would never catch up.
      */
     void onRequest(int from, CatchUpRequest message, Effects effects) {
         long first = message.fromSlot();

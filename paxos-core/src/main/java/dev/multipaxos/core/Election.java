@@ -155,9 +155,9 @@ final class Election {
     }
 
     /**
-     * Records a received ballot. If its round is higher than all earlier rounds, it counts as another election, unless
-     * it is the first round that this node has seen. If another node campaigns in the same round as this node, the two
-     * campaigns count as one election.
+     * Records a received ballot. The first round that this node sees is only a starting point; each higher round counts
+     * as another election. If another node campaigns in the same round as this node, the two campaigns count as one
+     * election.
      */
     void see(Ballot ballot) {
         if (ballot.round() > Math.max(seenRound, ownRound) && seenRound > 0 && ballot.node() != self) {
@@ -365,9 +365,9 @@ final class Election {
     }
 
     /**
-     * Returns whether the leader must step down. It must do so if it has not heard from a quorum for a period of T, or
-     * if it has tried for that long to fetch a missing chosen value without success. Phase 1 of the next campaign then
-     * queries the members that are still alive.
+     * Returns whether the leader must step down. It must do so after a period of T without a response from a quorum, or
+     * without progress in fetching missing chosen values. Phase 1 of the next campaign then queries the members that
+     * are still alive.
      */
     boolean isLost(boolean mustFetch, long chosenUpTo) {
         if (!mustFetch || chosenUpTo > checkedAt) {

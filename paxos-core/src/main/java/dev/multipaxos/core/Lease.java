@@ -137,7 +137,7 @@ final class Lease {
             return NEVER;
         }
         long others = voterSet.seats() & ~members.bit(self);
-        // The loop is skipped if the other voters cannot form a quorum without this node.
+        // This initial value is kept if the other voters cannot form a quorum without this node.
         long oldest = askedAt.of(latestOf(others));
         while (voterSet.isPhase1Quorum(others)) {
             int latest = latestOf(others);

@@ -24,8 +24,8 @@ final class Proposer {
      * @param slotIn the next unused slot
      * @param votes for each pending slot, the set of nodes that have voted, with one bit per seat (a node's local
      *     index, see {@link Members}). The list runs from the first slot that is not chosen to the last slot in memory
-     * @param resendBelow the bound for retransmissions: any pending slot below it was already pending at the time of
-     *     the last retransmission
+     * @param resendBelow the value of {@code slotIn} at the last retransmission. Only slots below it have waited long
+     *     enough to be resent
      * @param announcedUpTo the highest watermark (commit index) that was sent to all members at this ballot
      * @param releases the ballot that the previous leader gave up when it transferred leadership to this node
      */
@@ -268,8 +268,8 @@ final class Proposer {
     }
 
     /**
-     * Returns the number of new slots that can be proposed now. Chosen slots that follow a pending slot stay in memory
-     * and count toward the memory limit.
+     * Returns the number of new slots that can be proposed now. The result is 0 while the log exceeds its memory limit.
+     * That can happen with little data in flight, because chosen slots that follow a pending slot stay in memory.
      */
     int openSlots() {
         if (closed || !isElected() || !mayPropose(slotIn) || log.bytes() > parameters.memoryBytesMax()) {

@@ -203,9 +203,10 @@ final class Recovery {
      *
      * <p>If a member reports a chosen prefix, every slot in that prefix is chosen, but the report does not carry the
      * values. The value of such a slot must normally be fetched. However, some responding members may not know that the
-     * slot is chosen. If those members form a phase-1 quorum, their votes determine the value. A member may have lost
-     * its records of a slot. Such a member counts toward the quorum for that slot only if another member reported an
-     * entry that none of the lost votes could supersede.
+     * slot is chosen. If those members form a phase-1 quorum, their votes determine the value.
+     *
+     * <p>A member may have lost its records of a slot. It then counts toward the quorum for that slot only if its lost
+     * votes cannot matter, because another member reported an entry that takes precedence over all of them.
      */
     boolean decides(long slot, VoterSet voterSet) {
         long votes = 0;

@@ -108,7 +108,7 @@ public final class Replay {
      */
     public void damaged(long slotFrom, long slotTo, Ballot promisedAfter) {
         promised = promised.max(promisedAfter);
-        forgetVotesUpTo(snapshotCovered); // The record of an installed snapshot may be among the lost records.
+        forgetVotesUpTo(snapshotCovered); // In case the record of the snapshot's installation was lost.
         if (slotTo == 0) {
             return;
         }

@@ -44,8 +44,8 @@ final class BackupVerifier {
     }
 
     private void checkDirectory(BackupDirectory directory) throws IOException {
-        // Read the progress record before the log files. If the directory is in use, a record that is read later could
-        // refer to slots that were added after the log files were read.
+        // Read the progress record before the log files. A running backup keeps adding slots, so in the opposite order
+        // the record could refer to slots that were not yet in the files.
         FileCheck progress = directory.checkProgress(keys);
         for (Path file : directory.files("")) {
             checkFile(file, false);

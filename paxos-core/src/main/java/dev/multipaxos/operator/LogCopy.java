@@ -168,8 +168,8 @@ final class LogCopy {
         FileCheck check = directory.checkProgress(keys);
         if (check != null && check.isIntact() && !check.requireHeader().isOfOtherCluster(newest)) {
             BackupProgress stored = BackupProgress.stored(check.requireHeader());
-            // The progress record keeps its slot even if corruption has shortened the log. A restore can then detect
-            // that slots are missing, as long as they have not been copied again.
+            // Never lower the recorded slot. If corruption has shortened the log, the record lets a restore detect the
+            // missing slots until they have been copied again.
             return new BackupProgress(Math.max(last, stored.slot()), stored.completeMillis());
         }
         return new BackupProgress(
@@ -257,7 +257,7 @@ final class LogCopy {
             return;
         }
         long last = directory.lastSlot();
-        // The directory already has the trimmed slot. The copy was reading it again only to start a new file after a
+        // There is no gap if an earlier file has the slot. It was being copied again only to start a new file after a
         // backup.
         if (last >= next) {
             continueAt(last + 1);
@@ -268,8 +268,7 @@ final class LogCopy {
                     + " any more, so copying of the log pauses until there is a new backup");
             newest = backups.take();
         }
-        // If the backup was already running, it may be too old to cover the gap. In that case the next step tries
-        // again.
+        // take() may return a backup that started earlier and does not cover the gap. The next step then tries again.
         if (next <= newest.slot()) {
             listener.event("WARNING: " + why + ": slots " + next + " to " + newest.slot()
                     + " are missing from the log, which continues after the backup of slot " + newest.slot());

@@ -376,8 +376,8 @@ public final class Restoration implements AutoCloseable {
             records.append(new Record.ChosenUpTo(end), Ballot.ZERO);
         }
         storage.sync();
-        // A state machine with its own database looks for a snapshot only if the log does not reach back far enough.
-        // Mark the journal as trimmed so that such a state machine uses the snapshot too.
+        // Mark the journal as trimmed up to the snapshot. Otherwise a state machine with its own database would ignore
+        // the snapshot, because it uses one only if the start of the log is missing.
         storage.trim(record.group(), restoreSource.snapshotSlot(), 0, Long.MAX_VALUE);
     }
 

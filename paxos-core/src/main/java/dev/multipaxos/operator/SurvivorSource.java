@@ -86,8 +86,7 @@ final class SurvivorSource implements RestoreSource {
     /**
      * Returns the snapshot to restore from. An unverified snapshot (one that has not been restored successfully yet) is
      * used if this member's log does not reach the snapshot's slot. Such a snapshot came from a member that was further
-     * ahead. The snapshot is preferred because the values that this member voted for in those slots may not have been
-     * chosen.
+     * ahead, so it is more reliable than this member's votes, which may be for values that were never chosen.
      */
     private SnapshotStore.@Nullable Id newest(SnapshotStore snapshots, long needed, Votes votes) throws IOException {
         SnapshotStore.Id counts = snapshots.latest(group);

@@ -138,8 +138,8 @@ public final class PendingProposals {
                 continue;
             }
             session.recordSent(nowNanos);
-            // The session's floor is the lowest sequence number whose result is kept. The apply thread may be
-            // completing the call right now, which could raise the floor above the call's sequence number.
+            // The session's floor is the lowest sequence number whose result is kept. Cap it at this call's number,
+            // because the apply thread may be completing the call right now, which raises the floor.
             long floor = Math.min(session.floor(), call.sequence());
             target.send(new Command(Command.Kind.APPLY, session.id(), call.sequence(), floor, call.payload()), call);
         }

@@ -4,8 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inspects a thread's stack to determine whether the thread is running application code. Only application code is
- * allowed to delay the shutdown of a node, and only briefly.
+ * Inspects a thread's stack to determine whether the thread is running application code. A node that shuts down waits
+ * only a limited time for such a thread.
  */
 public final class ApplicationCode {
 

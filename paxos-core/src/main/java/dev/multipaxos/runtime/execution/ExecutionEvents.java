@@ -6,7 +6,7 @@ import java.util.List;
 /** The events that the apply thread delivers to the event loop. All methods run on the loop's thread. */
 public interface ExecutionEvents {
 
-    /** Reports a read that has run, but whose result must not be returned. */
+    /** Reports that the lease expired while a read ran, so the read must be repeated as a linearizable read. */
     void onNotAnswered(ReadTask read);
 
     /** Reports the sessions that were open after the last executed slot. */

@@ -63,7 +63,7 @@ final class ResponseEncoder<R> {
             return encodeAnywhere(answer);
         } catch (Throwable thrown) {
             if (isProcessFailure(thrown)) {
-                // the result is not at fault: another member, or this member after a restart, can encode it
+                // Stop the node instead of storing a marker, because other members can encode this result.
                 throw (Error) thrown;
             }
             if (!complained) {

@@ -35,9 +35,8 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
     public record Restored(SnapshotPart.Header header, long unreadBytes) {}
 
     /**
-     * Checks and restores a snapshot, and then promotes it. Promotion turns an unverified snapshot, which may still be
-     * discarded, into a regular snapshot. The snapshot must not be discarded, because the log may lack the slots that
-     * it covers.
+     * Checks and restores a snapshot, and then promotes it. An unverified snapshot could still be discarded, but this
+     * one is needed, because the log may lack the slots that it covers. Promotion makes it a regular snapshot.
      *
      * @throws StorageException if the snapshot is missing, corrupt or invalid; nothing was changed
      * @throws IllegalStateException if this node does not support the snapshot's levels, in which case nothing was

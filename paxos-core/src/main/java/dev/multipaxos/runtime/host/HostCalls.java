@@ -61,9 +61,9 @@ public final class HostCalls {
     }
 
     /**
-     * Determines the number of replicas. A group that is created with fewer than three replicas keeps that number
-     * permanently. To avoid too low a number, this method also counts hosts that are still joining, and hosts that a
-     * lagging local catalog does not list yet.
+     * Returns the requested number of replicas, or by default one per host, up to three. The group keeps this number
+     * permanently, so the count of hosts must not be too low. It therefore includes hosts that are still joining, and
+     * is taken only after the local catalog has caught up.
      */
     private CompletableFuture<Integer> replicas(int wanted) {
         if (wanted > 0 || hosts().size() >= REPLICAS) {
@@ -154,8 +154,8 @@ public final class HostCalls {
     }
 
     /**
-     * If a host retires itself, its peers may notify it that it has been removed before it finds the removal in the
-     * log.
+     * Returns whether a host has been removed. Normally the log shows this. A host that retires itself may instead be
+     * stopped by a peer's refusal before it reads the removal in the log.
      */
     private boolean isGone(int id) {
         StopReason why = loop.stopReason();

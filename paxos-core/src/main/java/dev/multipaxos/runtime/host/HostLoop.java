@@ -247,9 +247,9 @@ final class HostLoop implements Job, Hosting.Context {
     }
 
     /**
-     * Records the level of free disk space that a group has seen. The loop checks the space only once per heartbeat, so
-     * a group may have seen a shortage that began and ended between two checks. That group must be notified that the
-     * shortage is over.
+     * Records the level of free disk space that a group has seen. If it differs from the loop's level, the group must
+     * be notified of the current level. The loop checks the space only once per heartbeat, so it can miss a brief
+     * shortage that a group has seen.
      */
     void onSpaceLevelSeen(DiskSpace.Level seen) {
         isSpaceLevelDisputed |= seen != spaceLevel;

@@ -27,7 +27,7 @@ final class HostTransport implements Transport {
 
     private final Transport transport;
     private final Mailbox<HostLoop> mailbox;
-    private boolean needsFlush; // Whether a frame was sent since the last push. Owned by the loop.
+    private boolean needsFlush; // Whether a sent frame is still waiting for a flush. Owned by the loop.
     private volatile boolean isStarted;
 
     HostTransport(Transport transport, Mailbox<HostLoop> mailbox) {

@@ -120,8 +120,8 @@ final class Quiescence {
     }
 
     /**
-     * {@return whether the replica can go without ticks} This is the case if ticks currently have no effect, and only a
-     * message, a claim or a change in a host's state can alter that.
+     * {@return whether the replica can go without ticks} Ticks must then have no effect until a message or a claim
+     * arrives, or a host's state changes.
      */
     boolean mayRest() {
         Claim heard = highestClaim(true);

@@ -31,9 +31,8 @@ record WorkerPools(
         WorkerPool largeSnapshots) {
 
     /**
-     * Creates the pools. If no state machine has its own store, an apply thread can access the data directory only
-     * while it opens a group or restores a snapshot. The data directory can therefore be released even if an apply
-     * thread hangs in any other code.
+     * Creates the pools. A hanging apply thread keeps the data directory locked only if it might access stored data: it
+     * is opening a group or restoring a snapshot, or some state machine has its own store.
      */
     WorkerPools(boolean hasStores) {
         this(

@@ -182,8 +182,9 @@ public final class JournalWriter {
 
     /**
      * Appends a new copy of the state that belongs to no slot, because the truncation may delete the earlier records of
-     * that state. The journal is truncated after the next sync has made the copy durable. The new records lie above
-     * {@code restatedFrom}, as do all records that were appended but are not durable yet.
+     * that state. The journal is truncated after the next sync has made the copy durable. The truncation drops records
+     * without a slot only below {@code restatedFrom}, so it keeps both the new copy and any records that are not
+     * durable yet.
      */
     void trim(long upTo, long keepBytes, long below) throws StorageException {
         if (trim == null) {

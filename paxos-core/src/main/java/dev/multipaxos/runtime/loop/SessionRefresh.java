@@ -37,9 +37,9 @@ public final class SessionRefresh {
     }
 
     /**
-     * Requests the list of sessions, unless a renewal is in progress. After the renewal, log time may advance only a
-     * limited distance beyond the log time of this request. If the current log time is stale, this method therefore
-     * first requests a batch that updates it.
+     * Requests the list of sessions, unless a renewal is in progress. A renewal lets log time advance by a limited
+     * amount, counted from the log time of this request. A stale log time would waste that amount, so in that case this
+     * method first requests a batch that updates the log time.
      *
      * @param sinceMillis the earliest log time that is not stale
      */
@@ -112,8 +112,8 @@ public final class SessionRefresh {
     }
 
     /**
-     * Ends the renewal once all its batches are chosen. Until then, another leader could replace these batches with
-     * no-ops and still get later slots chosen.
+     * Ends the renewal once all its batches are chosen. It must not end earlier, because another leader could replace
+     * these batches with no-ops while a later batch that relies on the renewal is chosen.
      *
      * @param chosenUpTo the slot up to which all slots are chosen
      * @return a lower bound on the log time at which any open session was last used; {@link #NONE} if no renewal has

@@ -126,10 +126,12 @@ public final class BootstrapBarrier {
     /**
      * Decides whether the node must stop after a peer has permanently refused its data directory. If the peer reports
      * that the directory is an old copy, the node always stops, because the peer has observed a later state of the
-     * directory. If the peer reports that it knows this node by a different storage id, an initial member stops only if
-     * its own storage id is not confirmed yet. After the confirmation, a majority has recorded this id as the node's
-     * first storage id, so the other id must have come from a duplicate process. A node that is not an initial member
-     * always stops if a peer reports a different storage id, because the peer has then read that id in the log.
+     * directory.
+     *
+     * <p>The peer may instead know this node by a different storage id. A node that joined later then stops, because
+     * the peer has read that id in the log. An initial member stops only if its own storage id is not confirmed yet.
+     * Once it is confirmed, a majority has recorded it as the node's first storage id, so the other id must have come
+     * from a duplicate process.
      *
      * @param refusal the peer's refusal, which refers to this storage
      * @return the exception that stops the node; null if the node continues

@@ -89,8 +89,8 @@ public final class Handshake {
 
     /**
      * Returns the known state of a node's storage. An initial member is pinned to its first storage id until the log
-     * records a storage id for that member. For any other node, only the log determines the storage id. Otherwise, if a
-     * duplicate of such a node connected first, the legitimate node would be refused.
+     * records a storage id for that member. Any other node is not bound to its first storage id; only the log
+     * determines that id. This prevents a duplicate that connects first from locking out the legitimate node.
      */
     private KnownStorage known(int node, long storageId) {
         boolean pinned = identity.isFounder(node) && members.storage(node) == 0;
@@ -195,9 +195,9 @@ public final class Handshake {
     }
 
     /**
-     * Checks whether a member has a newly formatted data directory, with a founding record that equals this node's
-     * record except for larger limits. Such a member is treated as having lost its data, rather than as belonging to
-     * another cluster.
+     * Checks whether a member lost its disk and was restarted after the cluster's limits were raised. Its new founding
+     * record then differs from this node's record only in the larger limits. Such a member is treated as having lost
+     * its data, rather than as belonging to another cluster.
      */
     private boolean isBootstrappedAgain(Hello.Member member) {
         KnownStorage known = storages.get(member.from());
@@ -264,7 +264,8 @@ public final class Handshake {
         }
         known.canRead(member.bootCount(), member.levels(), member.instanceId());
         noteLagging();
-        // Read "required" only after noteLagging. mayRequire uses the opposite order: it sets "required" first.
+        // Record the peer's levels before reading "required". mayRequire sets "required" before it reads the peers'
+        // levels, so if the two run concurrently, at least one of them sees the conflict.
         return member.levels().covers(required)
                 ? Verdict.peer(member.from())
                 : refused(remote, "node " + member.from() + " " + ClusterFeatureLevels.lack(member.levels(), required));
@@ -290,9 +291,8 @@ public final class Handshake {
     }
 
     /**
-     * {@return whether a peer's state is known to come from this cluster's log} The peer must run a version that checks
-     * which cluster its state machine's store belongs to. The peer must also have an instance id, unless this node has
-     * no instance id either.
+     * {@return whether a peer's state is known to come from this cluster's log} This requires a library version that
+     * rejects a store from another cluster. If this node has an instance id, the peer must have one too.
      */
     public boolean hasVerifiedState(int node) {
         KnownStorage storage = storages.get(node);

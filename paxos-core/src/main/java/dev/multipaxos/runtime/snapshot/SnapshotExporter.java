@@ -74,7 +74,7 @@ final class SnapshotExporter {
                             + ": either no command has been executed yet, or `restore` has left a part of the last"
                             + " snapshot unread. Ask another member");
         }
-        copy(id, nowNanos); // The operator may not want a copy, so respond even if OPEN_MAX is reached.
+        copy(id, nowNanos); // Respond even if OPEN_MAX is reached: the operator may want only a snapshot, not a copy.
         return new Operated(asked.id(), Status.OK, id.slot(), id.bytes(), id.checksum(), Bytes.EMPTY);
     }
 

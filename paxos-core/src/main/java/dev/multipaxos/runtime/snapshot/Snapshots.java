@@ -294,7 +294,7 @@ public final class Snapshots {
         begunPosition = journal.position();
         served.addAll(asked);
         asked.clear();
-        // The log is complete, but the state machine's state may be incomplete.
+        // Write no snapshot after a partial restore: the state may be incomplete, and the log still has all data.
         if (isPartial && snapshotVerification.isOn()) {
             served.forEach(call -> call.succeed(apply.shownUpTo()));
             succeeded();

@@ -116,8 +116,8 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     }
 
     /**
-     * {@return whether the node has voted with this data directory, may have voted, was allowed to vote, or holds its
-     * cluster's history}
+     * {@return whether this data directory counts as having voted} It also counts if it may have voted, was allowed to
+     * vote, or holds its cluster's history.
      */
     boolean hasVoted() {
         return restored

@@ -87,8 +87,8 @@ public final class SeedCheck {
     /**
      * Sends requests when they are due, and evaluates the responses.
      *
-     * @throws StorageRefused if the node is not a member and its seeds lead only to another cluster, or if it runs on
-     *     an old copy of the only member's directory
+     * @throws StorageRefused in two cases: the node is not a member and its seeds lead only to another cluster; or its
+     *     directory is an old copy from the time when it was the only member
      */
     public void sweep(boolean isMember, long nowNanos) {
         boolean isDue = !hasAsked || nowNanos - askedNanos >= ROUND_NANOS;

@@ -169,9 +169,8 @@ final class StateRestorer {
     }
 
     /**
-     * Fails the start if a snapshot that was unreadable has become readable. This check applies only to a node that is
-     * the only member of its cluster. Such a node cannot fetch the state from a peer, but it may be able to read the
-     * snapshot at its next start.
+     * Retries an unreadable snapshot if this node is the only member, and so cannot fetch the state from a peer. If the
+     * snapshot is now readable, the start fails with the advice to start again, so that the next start can restore it.
      *
      * @throws StorageException {@code IO_FAILED} if there is such a snapshot, and the restored state ends before the
      *     log begins

@@ -94,7 +94,7 @@ public final class StorageRecovery {
         if (other && (trimmedUpTo > 0 || hasSnapshot())) {
             throw founded.refusal(settings.node());
         }
-        executed.set(true); // opening the store or restoring a snapshot may fail half-way
+        executed.set(true); // set first: opening the store or restoring a snapshot may fail half-way
         long stored = openStore();
         StoreCheck store = new StoreCheck(settings, founded, opened.storageId(), execution, stored);
         execution.identity().bindTo(opened.storageId(), founded.cluster());

@@ -25,8 +25,8 @@ import java.util.List;
 final class MessageReader {
     /**
      * The maximum number of slot ranges in a message. The number is limited because a set of ranges is built one range
-     * at a time, which takes quadratic time. A member reaches the limit if its ring (the buffer of slots in memory) has
-     * the default size and the member votes in every second slot.
+     * at a time, which takes quadratic time. The limit covers the worst case for the default size of the ring (the
+     * buffer of slots in memory): a vote in every second slot.
      */
     static final int RANGES_MAX = 1024;
 

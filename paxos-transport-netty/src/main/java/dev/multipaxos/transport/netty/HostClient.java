@@ -39,10 +39,13 @@ import org.slf4j.event.Level;
  * those of a {@link PaxosClient}: a stage that is chained to a future must be fast, or must be chained with one of the
  * {@code Async} methods.
  *
- * <p><b>Failures</b> are those of a {@link PaxosClient}, plus three that are reported before the deadline: {@link
- * PaxosException.NotHere} if no group has that name, {@link PaxosException.OutcomeUnknown} if the group was removed
- * while the command was in flight, and {@link PaxosException.NodeStopped} if the group has stopped on half of its
- * hosts.
+ * <p><b>Failures</b> are those of a {@link PaxosClient}, plus three that are reported before the deadline:
+ *
+ * <ul>
+ *   <li>{@link PaxosException.NotHere} if no group has that name;
+ *   <li>{@link PaxosException.OutcomeUnknown} if the group was removed while the command was in flight;
+ *   <li>{@link PaxosException.NodeStopped} if the group has stopped on half of its hosts.
+ * </ul>
  */
 public final class HostClient implements AutoCloseable {
 
@@ -69,7 +72,8 @@ public final class HostClient implements AutoCloseable {
         EventLoops loops = new EventLoops(1, nativeEpoll, "paxos-client", Level.DEBUG);
         Resolver resolver = new Resolver("paxos-client-resolver");
         callbacks = new Callbacks(loops.next(), budget::hasPending, this::expire);
-        // The limit is doubled because a pending call may be queued again before its first copy is written.
+        // The write queue holds twice the pending bytes, because a retry may queue a call before its first copy is
+        // sent.
         long outboundBytesMax = 2 * bytesMax + settings.frameBytesMax();
         runtime = new HostClientRuntime(settings, loops, callbacks, resolver, outboundBytesMax);
         thread = new ClientThread(settings, loops, resolver, callbacks, runtime, this::handOver, this::failSubmitted);

@@ -95,7 +95,8 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         EventLoops loops = new EventLoops(1, builder.nativeEpoll, "paxos-client", Level.DEBUG);
         Resolver resolver = new Resolver("paxos-client-resolver");
         callbacks = new Callbacks(loops.next(), budget::hasPending, this::expire);
-        // The limit is doubled because a pending call may be queued again before its first copy is written.
+        // The write queue holds twice the pending bytes, because a retry may queue a call before its first copy is
+        // sent.
         runtime =
                 new ClientRuntime<>(settings, loops, callbacks, resolver, 2 * builder.bytesMax + builder.frameBytesMax);
         thread = new ClientThread(settings, loops, resolver, callbacks, runtime, this::handOver, this::failSubmitted);

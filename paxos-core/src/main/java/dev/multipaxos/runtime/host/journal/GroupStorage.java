@@ -228,8 +228,8 @@ public final class GroupStorage implements DurableStorage {
         top = Math.max(top, slotTo);
         if (slotTo == 0) {
             note(decoded(kind, head));
-            // The Installed record invalidates old votes, so it is written again. Otherwise corruption could destroy
-            // that record but leave a ChosenUpTo record that covers the slots of those votes.
+            // Write the Installed record again, because it invalidates old votes. If corruption destroyed that record,
+            // a surviving ChosenUpTo record would make those votes look chosen.
             owesInstalled |= isOpening || installed > trimmedUpTo;
         }
         if (isOpening) {

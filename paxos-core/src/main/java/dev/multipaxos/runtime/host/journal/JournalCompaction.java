@@ -145,7 +145,8 @@ final class JournalCompaction {
     private void beginIfDue(long nowNanos) throws StorageException {
         long urgent = 0;
         if (nowNanos - askedNanos >= URGENT_NANOS) {
-            // A sweep that rewrites more than was appended since the last sweep would only fill the disk.
+            // While space stays low, sweep again only after more was appended than a sweep rewrites. An earlier sweep
+            // would only fill the disk.
             wasSpaceLow &= isSpaceLow();
             boolean mayMakeRoom =
                     isSpaceLow() && (!wasSpaceLow || journal.position() - endedPosition > repeatedBytes + STEP_BYTES);

@@ -45,8 +45,8 @@ final class LogCopy implements DurableStorage.RecordVisitor {
     /** Copies the next slots, and returns their approximate size in bytes. */
     long step() throws StorageException {
         if (part.hasUnsyncedSlots()) {
-            // A vote cannot be read until it is durable. Without this sync, the copy of an older record could supersede
-            // a newer vote.
+            // Sync first, because the read below sees only durable votes. If it missed a new vote, it would append a
+            // copy of the older record, which would then supersede that vote.
             journal.sync();
         }
         long readTo = journal.read(part.number(), next, lastSlot, GroupStorage.READ_BYTES, this);

@@ -170,8 +170,9 @@ public final class Callbacks {
     }
 
     /**
-     * Runs a task that makes pending calls fail. The task runs only if the event loop is in a callback; otherwise the
-     * loop fails those calls itself. Must not be called from the event loop.
+     * Fails pending calls on behalf of an event loop that is busy in a callback, by running the given task. Has no
+     * effect if the loop is not in a callback, because the loop then fails the calls itself. Must not be called from
+     * the event loop.
      */
     void endInPlaceOfLoop(Runnable end) {
         if (calls.tryLock()) {

@@ -74,8 +74,8 @@ public final class QueryCalls<R> {
     }
 
     /**
-     * {@return whether any query has timed out} A query's timeout doubles with each attempt. Otherwise a query that no
-     * member can serve would keep disrupting the other queries.
+     * {@return whether any query has timed out} A query's timeout doubles with each attempt, so that a query that no
+     * member can serve disrupts the other queries less and less often.
      */
     public boolean hasTimedOut(long now, long retryNanos) {
         for (ClientCall<R> query : inFlight.values()) {

@@ -24,8 +24,8 @@ public final class NettyVersion {
      * A Netty artifact.
      *
      * @param example the name of a class in this artifact; the class must not depend on any other artifact
-     * @param inner whether the artifact works only with artifacts of its own release line (4.1 or 4.2). If false, the
-     *     artifact also works with a later release line of the artifacts for which {@code inner} is true
+     * @param inner whether this is one of Netty's core artifacts. A core artifact of version 4.1 cannot be mixed with
+     *     any artifact of version 4.2
      */
     record Artifact(String id, String example, boolean inner) {}
 

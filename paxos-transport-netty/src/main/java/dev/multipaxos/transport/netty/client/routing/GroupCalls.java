@@ -185,9 +185,9 @@ final class GroupCalls implements Route {
     }
 
     /**
-     * Selects the host for a locate request. A host that has just refused a call is asked first. If that host also
-     * refuses other calls, those refusals arrive before the locate response. So if the locate response makes those
-     * calls fail, the client already knows that the host did not accept them.
+     * Selects the host for a locate request. A host that has just refused a call is asked first, so that its refusals
+     * of other calls arrive before the locate response. If that response then fails those calls, the client knows that
+     * they were not accepted.
      */
     private int nextHost() {
         if (failures == 1 && timeouts == 0 && called.contains(tried)) {
