@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class JournalCompaction {
 
     /**
-     * Each byte that the last sweep rewrote postpones the next sweep until this many additional bytes have been
-     * appended.
+     * The next sweep is postponed by this many bytes of journal growth for each byte that the last sweep rewrote.
      */
     private static final int NEW_FOR_EACH_REPEATED = 4;
 
@@ -145,8 +144,8 @@ final class JournalCompaction {
     private void beginIfDue(long nowNanos) throws StorageException {
         long urgent = 0;
         if (nowNanos - askedNanos >= URGENT_NANOS) {
-            // While space stays low, sweep again only after more was appended than a sweep rewrites. An earlier sweep
-            // would only fill the disk.
+            // While space stays low, wait until the journal has grown by more than the last sweep rewrote. Sweeping
+            // sooner would only fill the disk.
             wasSpaceLow &= isSpaceLow();
             boolean mayMakeRoom =
                     isSpaceLow() && (!wasSpaceLow || journal.position() - endedPosition > repeatedBytes + STEP_BYTES);
