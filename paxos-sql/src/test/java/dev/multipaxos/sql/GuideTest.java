@@ -78,6 +78,14 @@ class GuideTest {
             assertThat(total).isEqualTo(100);
             assertThat(rich.toString()).isEqualTo("[{id=2, balance=70}]");
 
+            database.migrate("002-cents", """
+                    PRAGMA foreign_keys = OFF;
+                    CREATE TABLE account_new(id INTEGER PRIMARY KEY, balance INTEGER NOT NULL DEFAULT 0) STRICT;
+                    INSERT INTO account_new SELECT id, balance FROM account;
+                    DROP TABLE account;
+                    ALTER TABLE account_new RENAME TO account;
+                    """);
+
             try (SqlClient client = SqlClient.connect(address)) {
                 client.execute(new SqlBatch()
                         .update("UPDATE account SET balance = balance - ? WHERE id = ? AND balance >= ?", 30, 1, 30)
