@@ -181,6 +181,25 @@ class WriteLockTest {
     }
 
     @Test
+    void a_wait_for_the_lock_times_out_while_a_long_statement_runs() throws Exception {
+        try (SqlDatabase database = start(builder -> builder.statementTimeout(Duration.ofHours(1)));
+                Session holder = transaction(database);
+                Session other = database.sessions().open()) {
+            run(holder, "INSERT INTO t VALUES(1)");
+            FutureTask<Result> endless = new FutureTask<>(() -> run(holder, ENDLESS + "SELECT count(*) FROM n"));
+            new Thread(endless).start();
+            other.setLockTimeout(Duration.ofMillis(50));
+            for (int i = 0; i < 3; i++) {
+                assertFails(Failure.Kind.LOCK_TIMEOUT, "50 ms", () -> run(other, "INSERT INTO t VALUES(2)"));
+            }
+            while (!endless.isDone()) {
+                holder.cancel();
+            }
+            assertThatThrownBy(endless::get).hasMessageContaining("was cancelled");
+        }
+    }
+
+    @Test
     void an_endless_statement_times_out_and_only_a_write_ends_its_transaction() {
         try (SqlDatabase database = start(builder -> builder.statementTimeout(Duration.ofMillis(50)));
                 Session session = transaction(database)) {

@@ -47,7 +47,7 @@ final class BatchBuilder {
     /**
      * Creates a builder.
      *
-     * @param preempted whether the apply thread is waiting for the database
+     * @param preempted whether the running transaction must give up the database
      * @param complete receives each batch that has transactions
      */
     BatchBuilder(
@@ -71,6 +71,10 @@ final class BatchBuilder {
     /** {@return whether {@link #advance} has work that does not depend on a timeout} */
     boolean hasReadyWork() {
         return holder != null ? holder.transaction().pending != null : batch != null || queue.next() != null;
+    }
+
+    boolean isFromHolder(Step step) {
+        return holder != null && holder.transaction().caller() == step.write.getCaller();
     }
 
     /** Attaches a step to its transaction, or responds to it. */
@@ -301,7 +305,7 @@ final class BatchBuilder {
         if (current.runner().shares()) {
             queue.suspend(current.transaction());
         } else {
-            queue.end(current.transaction(), Step.LOST); // The apply thread needs the database.
+            queue.end(current.transaction(), Step.LOST); // It was preempted.
         }
         close();
     }

@@ -6,6 +6,7 @@ import dev.multipaxos.sql.proto.SqlProto.Upgrade;
 import dev.multipaxos.sql.store.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -63,11 +64,11 @@ public final class Sequencer implements AutoCloseable {
     private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(true);
     private long handedOverBase = -1;
     private long handedOverNanos;
-    private long expiredNanos = System.nanoTime();
+    private long tickNanos = System.nanoTime();
 
     public Sequencer(Path directory, Timeouts timeouts) {
         queue = new LockQueue(timeouts);
-        builder = new BatchBuilder(directory, timeouts, queue, () -> applying || closed, this::propose);
+        builder = new BatchBuilder(directory, timeouts, queue, this::mustYield, this::propose);
         thread.setDaemon(true);
     }
 
@@ -141,7 +142,9 @@ public final class Sequencer implements AutoCloseable {
                     queue.clear();
                     return false;
                 }
-                expireWaits(current.isUpgraded() || node.link().isEnabled());
+                if (ticks()) {
+                    queue.expire(current.isUpgraded() || node.link().isEnabled());
+                }
                 if (!mayExecute(node)) {
                     return false;
                 } else if (own != null && own.response().isDone()) {
@@ -155,12 +158,30 @@ public final class Sequencer implements AutoCloseable {
         }
     }
 
-    private void expireWaits(boolean canUpgrade) {
+    /** {@return true once per tick} */
+    private boolean ticks() {
         long nowNanos = System.nanoTime();
-        if (nowNanos - expiredNanos > BUSY_TICK_NANOS) {
-            expiredNanos = nowNanos;
-            queue.expire(canUpgrade);
+        boolean due = nowNanos - tickNanos > BUSY_TICK_NANOS;
+        tickNanos = due ? nowNanos : tickNanos;
+        return due;
+    }
+
+    /**
+     * {@return whether the running transaction must give up the database} SQLite calls this while a statement runs, so
+     * it also ends the waits of other callers that time out meanwhile.
+     */
+    private boolean mustYield() {
+        if (ticks()) {
+            for (Iterator<Step> steps = inbox.iterator(); steps.hasNext(); ) {
+                Step step = steps.next();
+                if (!builder.isFromHolder(step)) {
+                    steps.remove();
+                    builder.accept(step);
+                }
+            }
+            queue.expire(true);
         }
+        return applying || closed || !Objects.requireNonNull(cluster).link().isLeader();
     }
 
     /** {@return whether transactions can be executed now} If not, this starts the work that is missing. */
