@@ -58,6 +58,20 @@ record OpenDatabase(
         return applier == null ? -1 : applier.batch();
     }
 
+    /**
+     * Closes the connection and keeps the write-ahead log. SQLite's last connection would checkpoint and delete the log,
+     * which relies on fsync. A read-only connection cannot do that, so one is closed last.
+     */
+    void closeWithoutCheckpoint() throws SQLException {
+        if (statements.connection().isClosed()) {
+            return;
+        }
+        try (Connection last = Connections.reader(file)) {
+            Connections.run(last, "PRAGMA schema_version");
+            close();
+        }
+    }
+
     @Override
     public void close() throws SQLException {
         statements.connection().close();

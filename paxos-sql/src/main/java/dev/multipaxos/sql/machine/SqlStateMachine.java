@@ -1,51 +1,44 @@
 package dev.multipaxos.sql.machine;
 
+import dev.multipaxos.Consistency;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Snapshot;
-import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.service.ServiceLink;
 import dev.multipaxos.sql.certified.CertifiedDatabase;
-import dev.multipaxos.sql.effects.EffectApplier;
-import dev.multipaxos.sql.effects.FormatUpgrade;
 import dev.multipaxos.sql.effects.RowDigest;
 import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Sequencer;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
-import dev.multipaxos.sql.proto.SqlProto.Batch;
-import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.proto.SqlProto.Rehearse;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.server.MemberServer;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SqliteVersion;
 import dev.multipaxos.sql.sqlite.TemporaryFiles;
 import dev.multipaxos.sql.store.Checkpoints;
 import dev.multipaxos.sql.store.CrashPoints;
 import dev.multipaxos.sql.store.DatabaseFiles;
-import dev.multipaxos.sql.store.LibraryTables;
 import dev.multipaxos.sql.store.Readers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database of one member. A SQLite transaction holds one or more complete slots, with the last slot's number and the
- * library's entries. A crash therefore rolls back only complete slots, which are then executed again.
- *
- * <p>A slot that changes no rows is not stored while the leader's {@link Sequencer} has the database. It is stored with
- * the next slot instead.
+ * The database of one member, as its node sees it. This class passes slots and snapshots to the {@link SlotStore},
+ * commands to the {@link CommandApplier}, and requests to the {@link MemberServer}.
  *
  * <p>The methods of the state machine run on the apply thread. {@link #close} is called after all others.
  */
@@ -60,19 +53,14 @@ public final class SqlStateMachine
     private final long checkpointNanos;
     private final CrashPoints crashPoints;
     private final AppliedBatches applied = new AppliedBatches();
-    private final Map<Bytes, Entry> unstoredEntries = new HashMap<>();
 
     private @Nullable TemporaryFiles temporaryFiles;
-    private @Nullable OpenDatabase database; // null before open
-    private @Nullable Checkpoints checkpoints;
-    private volatile @Nullable Readers readers;
+    private volatile @Nullable SlotStore store; // null before open
     private volatile @Nullable Sequencer sequencer;
     private volatile @Nullable ServiceLink<Request, Answer> link;
+    private volatile @Nullable Cluster cluster; // null before start
     private volatile @Nullable MemberServer server;
     private Timeouts timeouts = Timeouts.DEFAULTS;
-    private long slot; // the last executed slot
-    private boolean writing; // whether a SQLite transaction is open
-    private boolean upgrading; // whether that transaction has the upgrade to format 2
     private @Nullable String broken; // why this member's database can no longer be trusted
 
     public SqlStateMachine(Path directory) {
@@ -99,111 +87,60 @@ public final class SqlStateMachine
 
     @Override
     public long open(Consumer<Entry> entries) throws IOException {
-        Path file = files.open();
+        SqliteVersion.check();
+        Files.createDirectories(files.directory());
         temporaryFiles = TemporaryFiles.in(files.directory());
-        if (file == null) {
-            file = files.next();
-            create(file, 0, List.of(), null);
-        }
-        try {
-            database = OpenDatabase.open(file, crashPoints);
-            slot = LibraryTables.read(database.statements(), entries);
-        } catch (SQLException e) {
-            throw new IOException(file + " cannot be used: " + Connections.says(e) + ". " + advice(e), e);
-        }
-        readers = new Readers(file);
-        checkpoints = new Checkpoints(file, slot, checkpointNanos, readers(), crashPoints);
-        checkpoints.checkpoint();
-        if (checkpoints.durableSlot() < slot) { // The journal may be truncated up to the returned slot.
-            throw new IOException(
-                    file + " cannot be synced to disk; see the log for the cause. Fix it and restart the member");
-        }
         sequencer = new Sequencer(files.directory(), timeouts);
-        release();
-        return slot == 0 ? LOST : slot;
+        store = new SlotStore(files, sequencer(), applied, checkpointNanos, new Wakeups(), crashPoints, entries);
+        store().recover();
+        return store().slot() == 0 ? LOST : store().slot();
     }
 
-    /** Creates a database file and makes it the current one. */
-    private void create(Path file, long atSlot, List<Entry> entries, @Nullable InputStream content) throws IOException {
-        try {
-            Snapshots.create(file, atSlot, entries, content);
-        } catch (SQLException e) {
-            files.discard(file);
-            throw new IOException(file + " cannot be created: " + Connections.says(e), e);
-        } catch (IOException e) {
-            files.discard(file);
-            throw e;
+    /** Brings the requests of the checkpoint thread to the apply thread. A request that fails is made again. */
+    private final class Wakeups implements Checkpoints.Listener {
+        @Override
+        public void logIsLong() {
+            Cluster node = cluster;
+            if (node != null) {
+                CompletableFuture<?> unused = node.read(Consistency.LOCAL, () -> {
+                    store().truncateLog();
+                    return true;
+                });
+            }
         }
-        files.become(file);
+
+        /** Only a slot can stop the node, so this proposes a command that has no effect on any member. */
+        @Override
+        public void syncFailed() {
+            Cluster node = cluster;
+            if (node != null) {
+                Request noOp = Request.newBuilder()
+                        .setRehearse(Rehearse.getDefaultInstance())
+                        .build();
+                CompletableFuture<?> unused = node.propose(noOp, node.link().callDeadline());
+            }
+        }
     }
 
     @Override
     public void executed(long executed, List<Entry> changed) {
-        slot = executed;
-        changed.forEach(entry -> unstoredEntries.put(entry.key(), entry));
-        if (!writing && !sequencer().tryBeginApply()) {
-            return;
-        }
-        OpenDatabase current = database();
         try {
-            begin(current);
-            LibraryTables.store(current.statements(), executed, unstoredEntries.values());
-            if (current.certified() != null && !upgrading) {
-                current.certified().endSlot();
-            }
-            crashPoints.reached("a slot is written");
-            current.statements().run("COMMIT");
-            crashPoints.reached("a slot is committed");
-            writing = false;
-            unstoredEntries.clear();
-            checkpoints().committed(executed);
-            if (upgrading) {
-                database = OpenDatabase.open(current.file(), crashPoints);
-                current.close();
-                upgrading = false;
-            } else if (current.applier() != null && current.applier().takeSchemaChanged()) {
-                sequencer().disconnect();
-            }
-            if (checkpoints().isLogLong()) {
-                checkpoints().begin(database().statements().connection());
-            }
+            store().commit(executed, changed);
         } catch (SQLException e) {
             throw failed(e);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        release();
-    }
-
-    /** Takes the database from the sequencer, and begins the slot's transaction unless it has begun. */
-    private void write(OpenDatabase current) throws SQLException {
-        if (!writing) {
-            sequencer().beginApply();
-            begin(current);
-        }
-    }
-
-    private void begin(OpenDatabase current) throws SQLException {
-        if (!writing) {
-            current.statements().run("BEGIN IMMEDIATE");
-            writing = true;
-        }
-    }
-
-    private void release() {
-        OpenDatabase current = database();
-        applied.applied(current.batch());
-        sequencer().endApply(new Sequencer.Database(current.file(), current.engine(), current.batch()));
     }
 
     @Override
     public long durableSlot() {
-        return checkpoints().durableSlot();
+        return store().checkpoints().durableSlot();
     }
 
     /** Makes all committed slots durable now. */
     public void checkpoint() {
-        checkpoints().checkpoint();
+        store().checkpoints().checkpoint();
     }
 
     // ---- commands
@@ -213,75 +150,12 @@ public final class SqlStateMachine
         if (broken != null) {
             throw new IllegalStateException(broken);
         }
+        store().checkSynced();
         try {
-            return switch (command.getKindCase()) {
-                case BATCH -> applyBatch(at, command.getBatch());
-                case CHUNK -> storeChunk(at, command.getChunk());
-                case UPGRADE -> upgrade(at);
-                case COMMIT, MIGRATE ->
-                    command.getCommit().hasBatch()
-                            ? applyBatch(at, command.getCommit().getBatch())
-                            : certify(at, command);
-                case REHEARSE, CALL, KIND_NOT_SET ->
-                    Answer.newBuilder()
-                            .setRefused("this is a question, and no command")
-                            .build();
-            };
+            return new CommandApplier(store(), crashPoints).apply(at, command);
         } catch (SQLException e) {
             throw failed(e);
         }
-    }
-
-    private Answer applyBatch(Context at, Batch batch) throws SQLException {
-        EffectApplier applier = database().applier();
-        if (applier == null || applier.batch() != batch.getBase()) {
-            return conflict("another batch was applied first");
-        }
-        boolean alone = !writing;
-        write(database());
-        String problem = applier.apply(batch, at.logTime().toEpochMilli(), alone);
-        crashPoints.reached("a batch is applied");
-        return problem == null
-                ? committed(at)
-                : Answer.newBuilder().setRefused(problem).build();
-    }
-
-    private Answer storeChunk(Context at, Chunk chunk) throws SQLException {
-        EffectApplier applier = database().applier();
-        if (applier == null || applier.batch() != chunk.getBase()) {
-            return conflict("another batch was applied first");
-        }
-        write(database());
-        applier.store(chunk);
-        return committed(at);
-    }
-
-    private Answer certify(Context at, Request command) throws SQLException {
-        CertifiedDatabase certified = database().certified();
-        if (certified == null || upgrading) {
-            return conflict("the database has been upgraded");
-        }
-        write(database());
-        return certified.apply(at, command);
-    }
-
-    private Answer upgrade(Context at) throws SQLException {
-        CertifiedDatabase certified = database().certified();
-        if (certified != null && !upgrading) {
-            write(database());
-            certified.retire();
-            FormatUpgrade.run(database().statements().connection());
-            upgrading = true;
-        }
-        return committed(at);
-    }
-
-    private static Answer committed(Context at) {
-        return Answer.newBuilder().setCommitted(at.slot()).build();
-    }
-
-    private static Answer conflict(String what) {
-        return Answer.newBuilder().setConflict(what).build();
     }
 
     @Override
@@ -302,18 +176,7 @@ public final class SqlStateMachine
      */
     private IllegalStateException failed(SQLException e) {
         return new IllegalStateException(
-                "the database in " + files.directory() + " failed: " + Connections.says(e) + ". " + advice(e), e);
-    }
-
-    /** Only a corrupt database is worth deleting. After any other error it may be the last good copy. */
-    private String advice(SQLException e) {
-        if (Connections.isCorruption(e)) {
-            return files.remedy();
-        }
-        return Connections.isStatementError(e)
-                ? "Check that this member has the same sqlite-jdbc as the others, and that no other program has"
-                        + " written to the database. Then start it again"
-                : "Check the disk's free space and permissions, and the machine's memory. Then start the member again";
+                "the database in " + files.directory() + " failed: " + Connections.says(e) + ". " + files.advice(e), e);
     }
 
     // ---- requests
@@ -329,9 +192,10 @@ public final class SqlStateMachine
     }
 
     /** Starts to serve requests, once the node is running, and returns the endpoint for this process. */
-    public Endpoint start(Cluster cluster) {
-        MemberServer started = new MemberServer(cluster, this, sequencer(), timeouts);
-        sequencer().start(cluster);
+    public Endpoint start(Cluster running) {
+        cluster = running;
+        MemberServer started = new MemberServer(running, this, sequencer(), timeouts);
+        sequencer().start(running);
         server = started;
         return started;
     }
@@ -365,7 +229,7 @@ public final class SqlStateMachine
             return Answer.newBuilder().setUpgraded(certified == null).build();
         }
         try {
-            return certified.rehearse(slot, batch);
+            return certified.rehearse(store().slot(), batch);
         } catch (SQLException e) {
             throw broken(e);
         }
@@ -380,7 +244,7 @@ public final class SqlStateMachine
             CertifiedDatabase.Work<T> work) {
         CertifiedDatabase certified = database().certified();
         try {
-            return certified == null || certified.isNew() ? null : certified.rehearse(slot, false, work);
+            return certified == null || certified.isNew() ? null : certified.rehearse(store().slot(), false, work);
         } catch (SQLException e) {
             throw broken(e);
         }
@@ -388,7 +252,7 @@ public final class SqlStateMachine
 
     private IllegalStateException broken(SQLException e) {
         broken = "a trial run in " + files.directory() + " could not be rolled back: " + Connections.says(e)
-                + ". None of its changes were committed. " + advice(e);
+                + ". None of its changes were committed. " + files.advice(e);
         return new IllegalStateException(broken, e);
     }
 
@@ -412,42 +276,19 @@ public final class SqlStateMachine
 
     @Override
     public Readers readers() {
-        return opened(readers);
+        return store().readers();
     }
 
     // ---- snapshots
 
     @Override
     public Snapshot snapshot() {
-        Readers.Reader reader = new Readers.Opening().by(readers());
-        return out -> {
-            try (reader) {
-                Snapshots.write(reader, files, out);
-            } catch (SQLException e) {
-                throw new IOException("the database cannot be read: " + Connections.says(e), e);
-            }
-        };
+        return store().snapshot();
     }
 
     @Override
     public void install(long installed, List<Entry> entries, InputStream in) throws IOException {
-        sequencer().beginApply();
-        sequencer().disconnect();
-        Path file = files.next();
-        create(file, installed, entries, in);
-        try {
-            database().close();
-            database = OpenDatabase.open(file, crashPoints);
-        } catch (SQLException e) {
-            throw new IOException(file + " cannot be opened: " + Connections.says(e), e);
-        }
-        writing = false;
-        slot = installed;
-        unstoredEntries.clear();
-        readers().become(file);
-        checkpoints().become(file, installed);
-        files.removeOld();
-        release();
+        store().install(installed, entries, in);
     }
 
     // ---- shutdown
@@ -464,15 +305,9 @@ public final class SqlStateMachine
         if (temporaryFiles != null) {
             temporaryFiles.close();
         }
-        if (checkpoints != null) {
-            checkpoints.close();
-        }
-        if (readers != null) {
-            readers.close();
-        }
-        if (database != null) {
+        if (store != null) {
             try {
-                database.close();
+                store.close();
             } catch (SQLException e) {
                 throw failed(e);
             }
@@ -480,15 +315,15 @@ public final class SqlStateMachine
     }
 
     private OpenDatabase database() {
-        return opened(database);
+        return store().database();
     }
 
     private Sequencer sequencer() {
         return opened(sequencer);
     }
 
-    private Checkpoints checkpoints() {
-        return opened(checkpoints);
+    private SlotStore store() {
+        return opened(store);
     }
 
     private static <T> T opened(@Nullable T part) {

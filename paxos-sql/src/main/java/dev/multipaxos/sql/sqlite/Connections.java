@@ -52,6 +52,11 @@ public final class Connections {
         return config().createConnection("jdbc:sqlite::memory:");
     }
 
+    /** {@return a connection that can only read} */
+    public static Connection reader(Path file) throws SQLException {
+        return open(file, readOnly());
+    }
+
     /** {@return the settings of a connection that can only read} */
     public static SQLiteConfig readOnly() {
         SQLiteConfig config = config();
@@ -123,6 +128,11 @@ public final class Connections {
 
     public static boolean isTooBig(SQLException failure) {
         return primaryCode(failure) == SQLiteErrorCode.SQLITE_TOOBIG.code;
+    }
+
+    /** {@return whether the operating system reported an I/O error} A write to a full disk has another code. */
+    public static boolean isDiskError(SQLException failure) {
+        return primaryCode(failure) == SQLiteErrorCode.SQLITE_IOERR.code;
     }
 
     /** {@return whether the content of the database file is the cause} */

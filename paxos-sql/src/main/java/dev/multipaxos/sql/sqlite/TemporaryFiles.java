@@ -38,13 +38,11 @@ public final class TemporaryFiles implements AutoCloseable {
         OPEN.add(files);
         try {
             configure();
-        } catch (SQLException e) { // this is the first use of SQLite
+        } catch (SQLException e) {
             OPEN.remove(files);
             throw new IOException(
-                    "SQLite cannot start: " + Connections.says(e) + ". Its driver unpacks a native library into "
-                            + System.getProperty("org.sqlite.tmpdir", System.getProperty("java.io.tmpdir"))
-                            + ": set the system property org.sqlite.tmpdir to a writable directory that allows"
-                            + " programs to run",
+                    "SQLite cannot use " + directory + " for temporary files: " + Connections.says(e)
+                            + ". Check the directory's permissions",
                     e);
         }
         return files;

@@ -2,44 +2,66 @@ package dev.multipaxos.sql.store;
 
 import dev.multipaxos.sql.sqlite.Connections;
 import java.io.IOException;
+import java.io.SyncFailedException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Makes committed slots durable on a background thread, because commits do not fsync. A slot is durable once SQLite's
  * write-ahead log (WAL) has been synced after its commit. The WAL is then checkpointed into the database file, as far
- * as the open readers allow.
+ * as the open readers allow. The background thread never takes SQLite's write lock, so truncating a long WAL is left to
+ * the apply thread.
+ *
+ * <p>A failed fsync is final. The operating system may have dropped the pages, and would report success next time.
  */
 public final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
     public static final long INTERVAL_NANOS = 1_000_000_000L;
-    private static final long PAGES_MAX = 16 << 10; // the WAL size (64 MiB) above which the writer restarts the WAL
-    // the most pages that the writer may have to copy for a restart
-    private static final long PAGES_LEFT = PAGES_MAX / 16;
-    private static final int READERS_MILLIS = 20; // how long the writer waits for readers, most of which are short
+    private static final long WAL_BYTES_MAX = 64 << 20; // the size above which the WAL is truncated
+    private static final long PAGES_LEFT = 1 << 10; // the most pages that the apply thread should copy for that
+    private static final int DEFERRALS_MAX = 3; // how often in a row it leaves more pages to the background thread
+    private static final int READERS_MILLIS = 20; // how long it waits for readers, most of which are short
+
+    /** Receives requests for the apply thread, which may be idle. The methods must not block. */
+    public interface Listener {
+
+        /** Reports that {@link #truncate} should be called. */
+        void logIsLong();
+
+        /** Reports that the member must stop. This is repeated until it has stopped. */
+        void syncFailed();
+    }
 
     private final long intervalNanos;
     private final CrashPoints crashPoints;
     private final Readers readers;
+    private final Listener listener;
     private final Thread thread = new Thread(this::run, "paxos-sql-checkpoint");
+    private final AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
 
     private volatile long committed; // written by the apply thread
     private volatile long durable;
-    private volatile boolean isLong; // whether the WAL should be restarted
+    private volatile boolean isLong; // whether the WAL should be truncated
     private volatile boolean closed;
-    private Path file; // Guarded by this. Checkpoints also hold the lock, so the file cannot change during one.
+    private volatile Path file; // Checkpoints hold this object's lock, so the file cannot change during one.
+    private volatile boolean warned; // whether the last checkpoint has failed
+    private int deferrals; // owned by the apply thread
 
-    public Checkpoints(Path file, long slot, long intervalNanos, Readers readers, CrashPoints crashPoints) {
+    public Checkpoints(
+            Path file, long slot, long intervalNanos, Readers readers, Listener listener, CrashPoints crashPoints) {
         this.intervalNanos = intervalNanos;
         this.file = file;
         this.committed = slot;
         this.readers = readers;
+        this.listener = listener;
         this.crashPoints = crashPoints;
         thread.setDaemon(true);
         thread.start();
@@ -50,11 +72,16 @@ public final class Checkpoints {
         return durable;
     }
 
+    /** {@return why the database's files can no longer be trusted; null if they can} */
+    public @Nullable IOException failure() {
+        return failure.get();
+    }
+
     public void committed(long slot) {
         committed = slot;
     }
 
-    /** {@return whether the writer should restart the WAL} */
+    /** {@return whether the apply thread should truncate the WAL} */
     public boolean isLogLong() {
         return isLong;
     }
@@ -70,44 +97,110 @@ public final class Checkpoints {
     private void run() {
         while (!closed) {
             LockSupport.parkNanos(intervalNanos);
-            if (!closed && committed != durable) {
+            if (closed) {
+                return;
+            } else if (failure() != null) {
+                listener.syncFailed();
+            } else if (committed != durable || WalFile.bytes(file) > WAL_BYTES_MAX) {
                 checkpoint();
             }
             readers.endIdle();
         }
     }
 
-    /** Syncs the WAL and copies it into the database file. A failure only costs disk space for the logs. */
+    /** Syncs the WAL and copies it into the database file. After a {@link #failure}, this does nothing. */
     public synchronized void checkpoint() {
-        long slot = committed;
-        try (Connection connection = Connections.writer(file)) {
-            DatabaseFiles.forceLog(file);
-            crashPoints.reached("the log is forced");
-            durable = slot;
-            try (Statement statement = connection.createStatement();
-                    ResultSet rows = statement.executeQuery("PRAGMA wal_checkpoint(PASSIVE)")) {
-                rows.next();
-                long pages = rows.getLong(2);
-                isLong = pages > PAGES_MAX && pages - rows.getLong(3) < PAGES_LEFT;
+        if (failure() != null) {
+            return;
+        }
+        try {
+            long slot = committed;
+            if (slot != durable) {
+                WalFile.force(file);
+                crashPoints.reached("the log is forced");
+                durable = slot;
             }
+            try (Connection connection = Connections.writer(file)) {
+                isLong = pagesLeft(connection, "PASSIVE") < PAGES_LEFT && WalFile.bytes(file) > WAL_BYTES_MAX;
+            }
+            warned = false;
             crashPoints.reached("a checkpoint is done");
         } catch (SQLException e) {
-            LOG.warn("cannot checkpoint {}: {}", file, Connections.says(e));
+            handle(e);
+        } catch (SyncFailedException e) {
+            fail(String.valueOf(e.getMessage()), e);
         } catch (IOException e) {
-            LOG.warn("cannot checkpoint {}", file, e);
+            warn(e.toString());
+        }
+        if (isLong) {
+            listener.logIsLong();
+        }
+    }
+
+    /** Runs a checkpoint, and returns how many pages of the WAL are not in the database file yet. */
+    private static long pagesLeft(Connection connection, String mode) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery("PRAGMA wal_checkpoint(" + mode + ")")) {
+            rows.next();
+            long pages = rows.getLong(2);
+            return pages < 0 ? Long.MAX_VALUE : pages - rows.getLong(3); // Negative means that another one is running.
         }
     }
 
     /**
-     * Restarts the WAL. This requires a moment without readers, which may never occur by chance under heavy read load.
-     * No reader can begin during the wait, because readers begin on this thread, which is the writer's.
+     * Tries to empty the WAL. This requires a moment without readers, which may never occur by chance under heavy read
+     * load. No reader can begin during the wait, because readers begin on this thread, which is the apply thread.
+     *
+     * @param writer the apply thread's connection; no connection may be in a write transaction
      */
-    public void begin(Connection writer) throws SQLException {
+    public void truncate(Connection writer) {
         isLong = false;
-        Connections.run(writer, "PRAGMA busy_timeout=" + READERS_MILLIS);
-        crashPoints.reached("the writer waits for readers");
-        Connections.run(writer, "PRAGMA wal_checkpoint(RESTART)");
-        Connections.run(writer, "PRAGMA busy_timeout=" + Connections.BUSY_MILLIS);
+        try {
+            // Much may have been committed since the last checkpoint. If that goes on, writes are faster than the disk.
+            if (pagesLeft(writer, "NOOP") >= PAGES_LEFT && deferrals++ < DEFERRALS_MAX) {
+                LockSupport.unpark(thread);
+                return;
+            }
+            deferrals = 0;
+            Connections.run(writer, "PRAGMA busy_timeout=" + READERS_MILLIS);
+            try {
+                crashPoints.reached("the writer waits for readers");
+                Connections.run(writer, "PRAGMA wal_checkpoint(TRUNCATE)");
+            } finally {
+                Connections.run(writer, "PRAGMA busy_timeout=" + Connections.BUSY_MILLIS);
+            }
+        } catch (SQLException e) {
+            handle(e);
+        }
+    }
+
+    /** A full disk or a busy database loses nothing: the pages stay in the WAL, and are copied again. */
+    private void handle(SQLException e) {
+        if (Connections.isDiskError(e) || Connections.isCorruption(e)) {
+            fail(Connections.says(e), e);
+        } else {
+            warn(Connections.says(e));
+        }
+    }
+
+    private void warn(String why) {
+        if (!warned) {
+            LOG.warn("cannot checkpoint {}: {}. The logs grow until a later checkpoint succeeds", file, why);
+        }
+        warned = true;
+    }
+
+    private void fail(String why, Exception cause) {
+        isLong = false;
+        IOException first = new IOException(
+                file + " cannot be synced to disk: " + why + ". The member stops, because recent pages may be lost."
+                        + " Check the kernel log and the free space, and repair the disk. Then start the member again:"
+                        + " it recovers from its logs. Do not delete its files unless the other members are healthy",
+                cause);
+        if (failure.compareAndSet(null, first)) {
+            LOG.error("{}", first.getMessage(), cause);
+            listener.syncFailed();
+        }
     }
 
     public void close() {

@@ -1,7 +1,9 @@
 package dev.multipaxos.sql.store;
 
+import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.text.SqlText;
 import java.io.IOException;
+import java.io.SyncFailedException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -9,6 +11,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -70,6 +73,17 @@ public final class DatabaseFiles {
         return file;
     }
 
+    /** {@return the advice for an error} Only a corrupt database is worth deleting; any other may be the last copy. */
+    public String advice(SQLException e) {
+        if (Connections.isCorruption(e)) {
+            return remedy();
+        }
+        return Connections.isStatementError(e)
+                ? "Check that this member has the same sqlite-jdbc as the others, and that no other program has"
+                        + " written to the database. Then start it again"
+                : "Check the disk's free space and permissions, and the machine's memory. Then start the member again";
+    }
+
     /** {@return the advice for an unusable database} */
     public String remedy() {
         return "Remove the directory " + directory
@@ -114,28 +128,28 @@ public final class DatabaseFiles {
         removeAllBut(PREFIX + number);
     }
 
-    private static void force(Path file) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            channel.force(true);
+    /** Syncs a file. Only a failure of fsync itself is a {@link SyncFailedException}. */
+    static void force(Path file) throws IOException {
+        force(file, StandardOpenOption.WRITE);
+    }
+
+    private static void force(Path path, StandardOpenOption mode) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, mode)) {
+            try {
+                channel.force(true);
+            } catch (IOException e) {
+                SyncFailedException failure = new SyncFailedException("fsync of " + path + " failed (" + e + ")");
+                failure.initCause(e);
+                throw failure;
+            }
         }
     }
 
-    /**
-     * Syncs a file's write-ahead log, which makes all its commits durable. Opening that file is safe because SQLite's
-     * locks are on other files; closing one of those anywhere in the process would release the locks.
-     */
-    public static void forceLog(Path file) throws IOException {
-        force(Path.of(file + "-wal"));
-        forceDirectory(file.toAbsolutePath().getParent());
-    }
-
-    private static void forceDirectory(@Nullable Path directory) throws IOException {
+    static void forceDirectory(@Nullable Path directory) throws IOException {
         if (directory == null || System.getProperty("os.name", "").startsWith("Windows")) {
             return; // Windows cannot open directories, and syncs their entries itself.
         }
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        force(directory, StandardOpenOption.READ);
     }
 
     /**

@@ -31,14 +31,14 @@ public final class Readers {
     private static final Logger LOG = LoggerFactory.getLogger(Readers.class);
     private static final int KEPT = 8;
 
-    /** A connection that sees one snapshot of the database. */
+    /** One loan of a connection, which sees one snapshot of the database. */
     public final class Reader implements AutoCloseable {
         private final Path of;
         private final ReadingConnection connection;
 
-        private Reader(Path of) throws SQLException {
+        private Reader(Path of, ReadingConnection connection) {
             this.of = of;
-            this.connection = new ReadingConnection(of, Connections.readOnly());
+            this.connection = connection;
         }
 
         public ReadingConnection connection() {
@@ -46,7 +46,7 @@ public final class Readers {
             return connection;
         }
 
-        /** Releases the snapshot. May be called from any thread. */
+        /** Releases the snapshot. May be called from any thread, and more than once. */
         @Override
         public void close() {
             giveBack(this);
@@ -131,7 +131,8 @@ public final class Readers {
         if (closed) {
             throw new SQLException("the database is closed");
         }
-        return idle.isEmpty() ? new Reader(file) : idle.pop();
+        return new Reader(
+                file, idle.isEmpty() ? new ReadingConnection(file, Connections.readOnly()) : idle.pop().connection);
     }
 
     private void giveBack(Reader reader) {

@@ -11,25 +11,43 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.ProgressHandler;
+import org.sqlite.SQLiteCommitListener;
 import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteConnectionConfig;
+import org.sqlite.SQLiteLimits;
+import org.sqlite.SQLiteUpdateListener;
+import org.sqlite.core.CoreDatabaseMetaData;
+import org.sqlite.core.CoreResultSet;
+import org.sqlite.core.CoreStatement;
+import org.sqlite.core.DB;
 import org.sqlite.jdbc4.JDBC4Connection;
+import org.sqlite.jdbc4.JDBC4Statement;
 
 /**
  * A read-only connection that is lent to application code. It closes any statements that the application leaves open,
  * because an unfinished result set would show a stale snapshot to the next user. It can be closed while a query runs.
+ *
+ * <p>SQLite cannot reset a connection's settings. This class therefore records whether a user has done anything but run
+ * queries, and such a connection is not reused.
  */
 public final class ReadingConnection extends JDBC4Connection {
     private static final int INSTRUCTIONS = 10_000; // SQLite VM instructions between two checks of `ended`
     private static final int SWEPT_AT = 256;
+    private static final Pattern QUERY =
+            Pattern.compile("(?is)(?:\\s++|--[^\\n]*+|/\\*.*?\\*/)*+(?:SELECT|WITH|VALUES)\\b");
+    private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     private final @Nullable List<Statement> lent =
             new ArrayList<>(); // guarded by itself; null in the driver's constructor
     private int sweptAt = SWEPT_AT;
     private final PreparedStatement slot;
-    private final PreparedStatement databases;
+    private final List<Object> initialDriverSettings;
+    private volatile boolean altered; // whether a user may have changed a setting
     private volatile Settings settings = Settings.getDefaultInstance();
     private volatile BooleanSupplier interrupted = () -> false;
     private volatile boolean ended;
@@ -39,7 +57,6 @@ public final class ReadingConnection extends JDBC4Connection {
         super("jdbc:sqlite:" + file.toAbsolutePath(), file.toAbsolutePath().toString(), config.toProperties());
         setAutoCommit(false);
         slot = own("SELECT slot FROM paxos_state");
-        databases = own("PRAGMA database_list");
         SqlFunctions.addNewId(this);
         SqlFunctions.add(this, "last_insert_rowid", () -> settings.getLastRowid());
         SqlFunctions.add(this, "changes", () -> settings.getChanges());
@@ -50,6 +67,20 @@ public final class ReadingConnection extends JDBC4Connection {
                 return ended || interrupted.getAsBoolean() ? 1 : 0;
             }
         });
+        initialDriverSettings = driverSettings();
+        altered = false;
+    }
+
+    private List<Object> driverSettings() {
+        SQLiteConnectionConfig config = getConnectionConfig();
+        return List.of(
+                getBusyTimeout(),
+                config.getDateClass(),
+                config.getDatePrecision(),
+                config.getDateStringFormat(),
+                config.getTransactionIsolation(),
+                config.getTransactionMode(),
+                config.isGetGeneratedKeys());
     }
 
     private PreparedStatement own(String sql) throws SQLException {
@@ -84,7 +115,11 @@ public final class ReadingConnection extends JDBC4Connection {
     /** Releases the snapshot and the last user's statements, and returns whether the connection can be reused. */
     public boolean forget() throws SQLException {
         useFor(Settings.getDefaultInstance(), () -> false);
-        if (isClosed() || getAutoCommit() || lent == null) {
+        if (altered
+                || isClosed()
+                || getAutoCommit()
+                || lent == null
+                || !driverSettings().equals(initialDriverSettings)) {
             return false;
         }
         synchronized (lent) {
@@ -94,14 +129,8 @@ public final class ReadingConnection extends JDBC4Connection {
             lent.clear();
         }
         HeapBudget.unlimitValues(this);
-        int count = 0;
-        try (ResultSet rows = databases.executeQuery()) {
-            while (rows.next()) {
-                count++;
-            }
-        }
         rollback();
-        return count == 1; // Any further database was attached by the user or holds temporary tables.
+        return true;
     }
 
     /** Closes the connection, even while another thread runs a query. */
@@ -114,15 +143,119 @@ public final class ReadingConnection extends JDBC4Connection {
         return ended;
     }
 
+    /**
+     * Functions, collations and handlers are registered on the native database, which cannot be subclassed. Any caller
+     * but the driver's own statements and result sets is therefore assumed to change it.
+     */
+    @Override
+    public DB getDatabase() {
+        if (!altered) {
+            Class<?> caller = STACK.getCallerClass();
+            if (!CoreStatement.class.isAssignableFrom(caller) && !CoreResultSet.class.isAssignableFrom(caller)) {
+                altered = true;
+            }
+        }
+        return super.getDatabase();
+    }
+
+    /** The driver calls this before a statement. It would only access the database for a mode that is not in use. */
+    @Override
+    public void tryEnforceTransactionMode() {}
+
+    @Override
+    public void setLimit(SQLiteLimits limit, int value) throws SQLException {
+        if (limit != SQLiteLimits.SQLITE_LIMIT_LENGTH) { // That limit is restored after every user.
+            altered = true;
+        }
+        super.setLimit(limit, value);
+    }
+
+    /** The metadata keeps statements, which would be closed with the user's. */
+    @Override
+    public CoreDatabaseMetaData getSQLiteDatabaseMetaData() throws SQLException {
+        altered = true;
+        return super.getSQLiteDatabaseMetaData();
+    }
+
+    @Override
+    public Map<String, Class<?>> getTypeMap() throws SQLException {
+        altered = true;
+        return super.getTypeMap();
+    }
+
+    @Override
+    @SuppressWarnings("rawtypes") // The driver declares a raw type.
+    public void setTypeMap(Map map) throws SQLException {
+        altered = true;
+        super.setTypeMap(map);
+    }
+
+    @Override
+    public void addCommitListener(SQLiteCommitListener listener) {
+        altered = true;
+        super.addCommitListener(listener);
+    }
+
+    @Override
+    public void addUpdateListener(SQLiteUpdateListener listener) {
+        altered = true;
+        super.addUpdateListener(listener);
+    }
+
+    @Override
+    public void deserialize(String schema, byte[] content) throws SQLException {
+        altered = true;
+        super.deserialize(schema, content);
+    }
+
+    /** Returns SQL that is about to be prepared. A pragma takes effect at that moment, even if it never runs. */
+    private String inspected(String sql) {
+        if (!QUERY.matcher(sql).lookingAt()) {
+            altered = true;
+        }
+        return sql;
+    }
+
     @Override
     public Statement createStatement(int type, int concurrency, int holdability) throws SQLException {
-        return noted(super.createStatement(type, concurrency, holdability));
+        checkOpen();
+        checkCursor(type, concurrency, holdability);
+        return noted(new InspectedStatement());
     }
 
     @Override
     public PreparedStatement prepareStatement(String sql, int type, int concurrency, int holdability)
             throws SQLException {
-        return noted(super.prepareStatement(sql, type, concurrency, holdability));
+        return noted(super.prepareStatement(inspected(sql), type, concurrency, holdability));
+    }
+
+    /** The driver's other methods that take SQL call one of these. */
+    private final class InspectedStatement extends JDBC4Statement {
+        InspectedStatement() {
+            super(ReadingConnection.this);
+        }
+
+        @Override
+        public boolean execute(String text) throws SQLException {
+            return super.execute(inspected(text));
+        }
+
+        @Override
+        public ResultSet executeQuery(String text) throws SQLException {
+            return super.executeQuery(inspected(text));
+        }
+
+        @Override
+        public long executeLargeUpdate(String text) throws SQLException {
+            altered = true; // This method runs all statements in the text.
+            return super.executeLargeUpdate(text);
+        }
+
+        @Override
+        public void addBatch(String text) throws SQLException {
+            altered = true;
+            super.addBatch(text);
+        }
     }
 
     private <S extends Statement> S noted(S statement) throws SQLException {

@@ -75,15 +75,16 @@ class CrashTest {
     }
 
     @Test
-    void a_database_recovers_to_the_same_state_after_a_crash_at_any_point() throws IOException {
+    void a_database_of_format_1_recovers_to_the_same_state_after_a_crash_at_any_point() throws IOException {
         try (LocalMember other = new LocalMember(scratch.resolve("other"), log)) {
-            other.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT UNIQUE)");
+            other.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT UNIQUE)");
             for (int i = 0; i < 6; i++) {
                 int id = i;
-                other.transact(sql -> sql.update("INSERT INTO t VALUES(?, ?), (?, NULL)", id, "v" + id, 100 + id));
+                other.transactInFormat1(
+                        sql -> sql.update("INSERT INTO t VALUES(?, ?), (?, NULL)", id, "v" + id, 100 + id));
             }
-            other.migrate("2", "ALTER TABLE t ADD COLUMN more DEFAULT 5; CREATE INDEX i ON t(more)");
-            other.transact(sql -> sql.update("UPDATE t SET more = id, v = v || '!' WHERE id < 3"));
+            other.migrateInFormat1("2", "ALTER TABLE t ADD COLUMN more DEFAULT 5; CREATE INDEX i ON t(more)");
+            other.transactInFormat1(sql -> sql.update("UPDATE t SET more = id, v = v || '!' WHERE id < 3"));
 
             LocalMember member = new LocalMember(scratch.resolve("running"), log, this::copy);
             running = member;
@@ -92,12 +93,11 @@ class CrashTest {
             member.executeUpTo(5);
             member.install(other);
             for (int i = 0; i < 3; i++) {
-                other.transact(sql -> sql.update("DELETE FROM t WHERE id = (SELECT max(id) FROM t)"));
+                other.transactInFormat1(sql -> sql.update("DELETE FROM t WHERE id = (SELECT max(id) FROM t)"));
             }
             member.catchUp();
             member.machine().checkpoint();
-            byte[] expected = other.dump();
-            assertThat(member.dump()).isEqualTo(expected);
+            assertThat(member.dump()).isEqualTo(other.dump());
             member.close();
 
             assertThat(copies)
@@ -111,19 +111,74 @@ class CrashTest {
                             "the new file is forced",
                             "the new name is forced",
                             "the new file counts");
-            SplittableRandom random = new SplittableRandom(1);
-            for (Copy copy : copies) {
-                Path directory = scratch.resolve("without-power");
-                copyFiles(copy.directory(), directory);
-                Copy lost = new Copy(copy.moment() + ", with power loss", directory, copy.durableSlot(), copy.forced());
-                losePower(lost, random);
-                assertRecovers(lost, expected);
-                assertRecovers(copy, expected);
-            }
+            assertAllRecover(other);
         }
     }
 
-    private void assertRecovers(Copy copy, byte[] expected) throws IOException {
+    @Test
+    void a_database_recovers_after_a_crash_in_the_upgrade_a_chunked_batch_or_a_snapshot() throws IOException {
+        try (LocalMember other = new LocalMember(scratch.resolve("other"), log)) {
+            other.migrateInFormat1("1", "CREATE TABLE t(id TEXT PRIMARY KEY NOT NULL, v TEXT UNIQUE)");
+            other.transactInFormat1(sql -> sql.update("INSERT INTO t VALUES('z', '1'), ('a', '2')"));
+            other.upgrade();
+            other.migrate(
+                    "2",
+                    "CREATE TABLE audit(what); CREATE TRIGGER note AFTER UPDATE ON t"
+                            + " BEGIN INSERT INTO audit VALUES(random()); END");
+            other.setCommandBytesMax(1_000);
+            other.update("UPDATE t SET v = hex(randomblob(800))");
+            long secondChunked = other.slot();
+            other.update("UPDATE t SET v = hex(randomblob(800))");
+            assertThat(log.subList((int) secondChunked, (int) secondChunked + 3))
+                    .allMatch(slot -> slot.get(0).hasChunk());
+
+            LocalMember member = new LocalMember(scratch.resolve("running"), log, this::copy);
+            running = member;
+            member.executeUpTo(2);
+            member.machine().checkpoint();
+            member.executeUpTo(secondChunked - 2);
+            member.machine().checkpoint();
+            member.executeUpTo(secondChunked);
+            try (LocalMember sender = new LocalMember(scratch.resolve("sender"), log)) {
+                sender.executeUpTo(secondChunked + 2); // The snapshot has a part of the batch.
+                member.install(sender);
+            }
+            other.update("DELETE FROM t WHERE id = 'a'");
+            member.catchUp();
+            member.machine().checkpoint();
+            assertThat(Contents.of(member)).isEqualTo(Contents.of(other));
+            member.close();
+
+            assertThat(copies)
+                    .extracting(Copy::moment)
+                    .contains(
+                            "the database is upgraded",
+                            "a chunk is stored",
+                            "a batch is applied",
+                            "a slot is written",
+                            "a slot is committed",
+                            "the log is forced",
+                            "a checkpoint is done",
+                            "the new file is forced",
+                            "the new name is forced",
+                            "the new file counts");
+            assertAllRecover(other);
+        }
+    }
+
+    private void assertAllRecover(LocalMember expected) throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        for (Copy copy : copies) {
+            Path directory = scratch.resolve("without-power");
+            copyFiles(copy.directory(), directory);
+            Copy lost = new Copy(copy.moment() + ", with power loss", directory, copy.durableSlot(), copy.forced());
+            losePower(lost, random);
+            assertRecovers(lost, expected);
+            assertRecovers(copy, expected);
+        }
+    }
+
+    private void assertRecovers(Copy copy, LocalMember expected) throws IOException {
         try (LocalMember again = new LocalMember(copy.directory(), log)) {
             assertThat(again.slot()).as(copy.moment()).isGreaterThanOrEqualTo(copy.durableSlot());
             if (again.slot() > 0) {
@@ -131,7 +186,11 @@ class CrashTest {
                 assertThat(again.entries().get(0).value()).isEqualTo(Bytes.utf8("slot " + again.slot()));
             }
             again.catchUp();
-            assertThat(again.dump()).as(copy.moment()).isEqualTo(expected);
+            if (expected.machine().isUpgraded()) {
+                assertThat(Contents.of(again)).as(copy.moment()).isEqualTo(Contents.of(expected));
+            } else {
+                assertThat(again.dump()).as(copy.moment()).isEqualTo(expected.dump());
+            }
         }
     }
 

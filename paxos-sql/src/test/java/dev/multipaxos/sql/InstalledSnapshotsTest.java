@@ -3,7 +3,7 @@ package dev.multipaxos.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.sql.SqlStateMachine.Rehearsed;
+import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.ByteArrayInputStream;
@@ -19,7 +19,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a member that has installed a snapshot behaves like the member that created the snapshot. */
+/**
+ * Tests that a member that has installed a snapshot of format 1 behaves like the member that created the snapshot.
+ * {@link FileSnapshotsTest} covers format 2.
+ */
 class InstalledSnapshotsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private Path directory;
@@ -31,11 +34,11 @@ class InstalledSnapshotsTest {
         directory = scratch.resolve("other");
         one = new LocalMember(scratch.resolve("one"), log);
         other = new LocalMember(directory, log);
-        one.migrate(
+        one.migrateInFormat1(
                 "1",
                 "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER); CREATE TABLE s(id INTEGER PRIMARY KEY AUTOINCREMENT)");
-        one.transact(sql -> sql.update("INSERT INTO t VALUES(1, 1), (2, 2)"));
-        one.transact(sql -> sql.update("INSERT INTO s VALUES(5)"));
+        one.transactInFormat1(sql -> sql.update("INSERT INTO t VALUES(1, 1), (2, 2)"));
+        one.transactInFormat1(sql -> sql.update("INSERT INTO s VALUES(5)"));
     }
 
     @AfterEach
@@ -56,7 +59,7 @@ class InstalledSnapshotsTest {
             sql.relyOn("t");
             return sql.update("INSERT INTO s VALUES(6)");
         });
-        one.transact(sql -> sql.update("UPDATE t SET v = 7 WHERE id = 1"));
+        one.transactInFormat1(sql -> sql.update("UPDATE t SET v = 7 WHERE id = 1"));
         other.install(one);
         assertThat(answers(relying))
                 .allSatisfy(answer -> assertThat(answer.getConflict()).isEqualTo("something in t has changed"));
@@ -65,8 +68,8 @@ class InstalledSnapshotsTest {
     @Test
     void a_snapshot_preserves_autoincrement_counters() throws IOException {
         Rehearsed<Long> first = one.rehearse(sql -> sql.update("INSERT INTO s DEFAULT VALUES"));
-        one.transact(sql -> sql.update("INSERT INTO s DEFAULT VALUES"));
-        one.transact(sql -> sql.update("DELETE FROM s"));
+        one.transactInFormat1(sql -> sql.update("INSERT INTO s DEFAULT VALUES"));
+        one.transactInFormat1(sql -> sql.update("DELETE FROM s"));
         other.install(one);
         assertThat(answers(first))
                 .allSatisfy(answer -> assertThat(answer.getConflict()).isEqualTo("s has given the same key to others"));
@@ -74,19 +77,19 @@ class InstalledSnapshotsTest {
 
     @Test
     void replicas_match_after_a_snapshot_if_an_autoincrement_table_was_dropped() throws IOException {
-        one.migrate("2", "DROP TABLE s");
+        one.migrateInFormat1("2", "DROP TABLE s");
         other.install(one);
         assertThat(other.dump()).isEqualTo(one.dump());
     }
 
     @Test
     void after_a_snapshot_replicas_report_the_same_constraint_if_several_are_violated() throws IOException {
-        one.migrate(
+        one.migrateInFormat1(
                 "2",
                 "CREATE TABLE u(id INTEGER PRIMARY KEY, a, b, c); CREATE UNIQUE INDEX z ON u(a); CREATE UNIQUE INDEX m ON u(b);"
                         + " CREATE UNIQUE INDEX d ON u(c)");
         Rehearsed<Long> late = one.rehearse(sql -> sql.update("INSERT INTO u VALUES(2, 1, 1, 1)"));
-        one.transact(sql -> sql.update("INSERT INTO u VALUES(1, 1, 1, 1)"));
+        one.transactInFormat1(sql -> sql.update("INSERT INTO u VALUES(1, 1, 1, 1)"));
         other.install(one);
         List<Answer> answers = answers(late);
         assertThat(answers.get(0).getRefused()).contains("UNIQUE constraint failed");

@@ -58,12 +58,34 @@ class TemporaryFilesTest {
             }
         })) {
             new LocalMember(scratch.resolve("closed earlier"), log).close();
-            member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v, padding)");
-            member.transact(sql -> sql.update("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 30)"
-                    + " INSERT INTO t SELECT i, 0, zeroblob(3000) FROM n"));
+            member.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v, padding)");
+            member.transactInFormat1(
+                    sql -> sql.update("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 30)"
+                            + " INSERT INTO t SELECT i, 0, zeroblob(3000) FROM n"));
             seen.clear();
-            assertThat(member.transact(sql -> sql.update("UPDATE t SET v = 1")).hasCommitted())
+            assertThat(member.transactInFormat1(sql -> sql.update("UPDATE t SET v = 1"))
+                            .hasCommitted())
                     .isTrue();
+        }
+        seen.removeAll(ofOtherTests);
+        assertThat(seen).isNotEmpty().allMatch(file -> file.startsWith(directory));
+    }
+
+    @Test
+    void the_leader_writes_its_savepoint_journal_beside_the_database(@TempDir Path scratch) throws IOException {
+        assumeTrue(Files.isDirectory(OPEN_FILES));
+        Path directory = scratch.toRealPath().resolve("it's a member");
+        List<Path> ofOtherTests = temporaryFiles();
+        List<Path> seen = new ArrayList<>();
+        try (LocalMember member = LocalMember.upgraded(directory, log)) {
+            new LocalMember(scratch.resolve("closed earlier"), log).close();
+            member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v NOT NULL, padding)");
+            member.update("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 30)"
+                    + " INSERT INTO t SELECT i, 0, zeroblob(3000) FROM n");
+            member.transact(sql -> {
+                sql.update("UPDATE t SET v = v + 1");
+                return seen.addAll(temporaryFiles());
+            });
         }
         seen.removeAll(ofOtherTests);
         assertThat(seen).isNotEmpty().allMatch(file -> file.startsWith(directory));

@@ -1,0 +1,85 @@
+package dev.multipaxos.sql.machine;
+
+import dev.multipaxos.StateMachine.Context;
+import dev.multipaxos.sql.certified.CertifiedDatabase;
+import dev.multipaxos.sql.effects.EffectApplier;
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Batch;
+import dev.multipaxos.sql.proto.SqlProto.Chunk;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.store.CrashPoints;
+import java.sql.SQLException;
+
+/** Applies the commands of both formats inside the transaction of their slot. Owned by the apply thread. */
+record CommandApplier(SlotStore store, CrashPoints crashPoints) {
+
+    /**
+     * Applies a command, and returns the result that every member gets.
+     *
+     * @throws SQLException if this member's database fails; the node must stop
+     */
+    Answer apply(Context at, Request command) throws SQLException {
+        return switch (command.getKindCase()) {
+            case BATCH -> applyBatch(at, command.getBatch());
+            case CHUNK -> storeChunk(at, command.getChunk());
+            case UPGRADE -> upgrade(at);
+            case COMMIT, MIGRATE ->
+                command.getCommit().hasBatch()
+                        ? applyBatch(at, command.getCommit().getBatch())
+                        : certify(at, command);
+            case REHEARSE, CALL, KIND_NOT_SET ->
+                Answer.newBuilder()
+                        .setRefused("this is a question, and no command")
+                        .build();
+        };
+    }
+
+    private Answer applyBatch(Context at, Batch batch) throws SQLException {
+        EffectApplier applier = store.database().applier();
+        if (applier == null || applier.batch() != batch.getBase()) {
+            return conflict("another batch was applied first");
+        }
+        boolean alone = !store.isWriting();
+        store.write();
+        String problem = applier.apply(batch, at.logTime().toEpochMilli(), alone);
+        crashPoints.reached("a batch is applied");
+        return problem == null
+                ? committed(at)
+                : Answer.newBuilder().setRefused(problem).build();
+    }
+
+    private Answer storeChunk(Context at, Chunk chunk) throws SQLException {
+        EffectApplier applier = store.database().applier();
+        if (applier == null || applier.batch() != chunk.getBase()) {
+            return conflict("another batch was applied first");
+        }
+        store.write();
+        applier.store(chunk);
+        crashPoints.reached("a chunk is stored");
+        return committed(at);
+    }
+
+    private Answer certify(Context at, Request command) throws SQLException {
+        CertifiedDatabase certified = store.database().certified();
+        if (certified == null || store.isUpgrading()) {
+            return conflict("the database has been upgraded");
+        }
+        store.write();
+        return certified.apply(at, command);
+    }
+
+    private Answer upgrade(Context at) throws SQLException {
+        if (store.database().certified() != null && !store.isUpgrading()) {
+            store.upgrade();
+        }
+        return committed(at);
+    }
+
+    private static Answer committed(Context at) {
+        return Answer.newBuilder().setCommitted(at.slot()).build();
+    }
+
+    private static Answer conflict(String what) {
+        return Answer.newBuilder().setConflict(what).build();
+    }
+}

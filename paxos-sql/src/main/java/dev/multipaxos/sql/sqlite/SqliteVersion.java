@@ -1,0 +1,55 @@
+package dev.multipaxos.sql.sqlite;
+
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Properties;
+import org.sqlite.JDBC;
+
+/**
+ * Rejects versions of SQLite that have the WAL-reset bug: a checkpoint that runs while another connection writes can
+ * lose committed pages. This class uses only methods that all versions of the driver have.
+ */
+public final class SqliteVersion {
+    private SqliteVersion() {}
+
+    /**
+     * Loads SQLite and checks its version. This must precede every other use of the driver.
+     *
+     * @throws IOException if SQLite cannot be loaded, or has the bug
+     */
+    public static void check() throws IOException {
+        String version;
+        try (Connection connection = JDBC.createConnection("jdbc:sqlite::memory:", new Properties())) {
+            version = connection.getMetaData().getDatabaseProductVersion();
+        } catch (SQLException e) {
+            throw new IOException(
+                    "SQLite cannot start: " + e.getMessage() + ". Its driver unpacks a native library into "
+                            + System.getProperty("org.sqlite.tmpdir", System.getProperty("java.io.tmpdir"))
+                            + ": set the system property org.sqlite.tmpdir to a writable directory that allows"
+                            + " programs to run",
+                    e);
+        }
+        check(version);
+    }
+
+    static void check(String version) throws IOException {
+        int[] parts = Arrays.stream(version.split("\\.", -1))
+                .mapToInt(Integer::parseInt)
+                .toArray();
+        boolean fixed = isAtLeast(parts, 3, 51, 3)
+                || (isAtLeast(parts, 3, 50, 7) && !isAtLeast(parts, 3, 51, 0))
+                || (isAtLeast(parts, 3, 44, 6) && !isAtLeast(parts, 3, 45, 0));
+        if (!fixed) {
+            throw new IOException("SQLite " + version + " has the WAL-reset bug, which can corrupt the database. Use"
+                    + " org.xerial:sqlite-jdbc 3.51.3.0 or later. Spring Boot manages that version: override it with"
+                    + " <sqlite-jdbc.version>3.51.3.0</sqlite-jdbc.version> in Maven's <properties>, or with"
+                    + " ext['sqlite-jdbc.version'] = '3.51.3.0' in Gradle");
+        }
+    }
+
+    private static boolean isAtLeast(int[] version, int... oldest) {
+        return Arrays.compare(version, oldest) >= 0;
+    }
+}

@@ -1,0 +1,54 @@
+package dev.multipaxos.sql.store;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.SyncFailedException;
+import java.nio.file.Path;
+
+/**
+ * Accesses SQLite's write-ahead log (WAL) of a database file directly. That is safe because SQLite's locks are on the
+ * other files; closing one of those anywhere in the process would release the locks.
+ */
+public final class WalFile {
+    private static final int BUFFER_BYTES = 1 << 20;
+
+    private WalFile() {}
+
+    private static Path of(Path database) {
+        return Path.of(database + "-wal");
+    }
+
+    /** {@return the size of the file, which includes pages of transactions that were rolled back} */
+    static long bytes(Path database) {
+        return of(database).toFile().length();
+    }
+
+    /**
+     * Makes all commits durable.
+     *
+     * @throws SyncFailedException if fsync failed
+     * @throws IOException if the file cannot be opened
+     */
+    static void force(Path database) throws IOException {
+        DatabaseFiles.force(of(database));
+        DatabaseFiles.forceDirectory(database.toAbsolutePath().getParent());
+    }
+
+    /**
+     * Writes the file's content again, so that the next fsync covers all of it. After a failed fsync of an earlier run,
+     * the operating system may cache pages that it has not stored and will not try to store again. The caller must hold
+     * SQLite's write lock.
+     */
+    public static void rewrite(Path database) throws IOException {
+        if (bytes(database) == 0) {
+            return;
+        }
+        try (RandomAccessFile wal = new RandomAccessFile(of(database).toFile(), "rw")) {
+            byte[] buffer = new byte[BUFFER_BYTES];
+            for (int read = wal.read(buffer); read > 0; read = wal.read(buffer)) {
+                wal.seek(wal.getFilePointer() - read);
+                wal.write(buffer, 0, read);
+            }
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package dev.multipaxos.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.store.CrashPoints;
+import dev.multipaxos.sql.store.Readers;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that the journal and SQLite's WAL can be truncated even if readers overlap in time. */
+class CheckpointsTest {
+    private static final int SLOTS_MAX = 400;
+    private static final String INSERT_100_MIB =
+            "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 100)"
+                    + " INSERT INTO t SELECT i, zeroblob(1 << 20) FROM n";
+
+    private final List<List<Request>> log = new ArrayList<>();
+
+    @Test
+    void slots_become_durable_while_a_reader_is_open(@TempDir Path directory) throws Exception {
+        try (LocalMember member = LocalMember.upgraded(directory, log)) {
+            member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER)");
+            try (Readers.Reader reader = member.machine().readers().begin()) {
+                member.transact(sql -> sql.update("INSERT INTO t VALUES(1, 1)"));
+                assertThat(member.machine().durableSlot()).isLessThan(3);
+                member.machine().checkpoint();
+                assertThat(member.machine().durableSlot()).isEqualTo(3);
+                assertThat(reader.connection().isClosed()).isFalse();
+            }
+        }
+    }
+
+    @Test
+    void a_slot_that_commits_after_the_fsync_is_not_yet_durable(@TempDir Path directory) throws IOException {
+        List<LocalMember> running = new ArrayList<>();
+        CrashPoints another = moment -> {
+            if (moment.equals("the log is forced") && !running.isEmpty()) {
+                running.remove(0).transact(sql -> sql.update("INSERT INTO t VALUES(2, 2)"));
+            }
+        };
+        try (LocalMember member = new LocalMember(directory, log, another)) {
+            member.upgrade();
+            member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER)");
+            running.add(member);
+            member.machine().checkpoint();
+            assertThat(member.slot()).isEqualTo(3);
+            assertThat(member.machine().durableSlot()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void the_wal_is_truncated_even_if_a_reader_is_always_open(@TempDir Path directory) throws Exception {
+        List<Readers.Reader> open = new CopyOnWriteArrayList<>();
+        CrashPoints ending = moment -> {
+            if (moment.equals("the writer waits for readers")) {
+                end(open);
+            }
+        };
+        try (LocalMember member = new LocalMember(directory, log, ending)) {
+            member.upgrade();
+            member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER)");
+            long before = 0;
+            long now = size(directory);
+            while (now > before) {
+                Readers.Reader next = member.machine().readers().begin();
+                end(open);
+                open.add(next);
+                member.machine().checkpoint();
+                member.transact(sql -> sql.update("REPLACE INTO t VALUES(1, zeroblob(?))", 1_000_000 + log.size()));
+                before = now;
+                now = size(directory);
+                assertThat(member.slot()).isLessThan(SLOTS_MAX);
+            }
+            end(open);
+            assertThat(now).isLessThan(4 << 20);
+            assertThat(before)
+                    .as("WAL size while the readers prevented truncation")
+                    .isGreaterThan(64 << 20);
+        }
+    }
+
+    @Test
+    void the_wal_shrinks_after_a_large_transaction_without_further_writes(@TempDir Path directory) throws Exception {
+        try (LocalMember member = LocalMember.upgraded(directory, log)) {
+            member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+            member.update(INSERT_100_MIB);
+            assertThat(size(directory)).isGreaterThan(100 << 20);
+            member.machine().checkpoint();
+            Await.until("the WAL is empty", () -> size(directory) == 0);
+            assertThat(member.query("SELECT id FROM t")).hasSize(100);
+        }
+    }
+
+    @Test
+    void the_wal_shrinks_after_a_large_transaction_was_rolled_back(@TempDir Path directory) throws Exception {
+        try (Trio trio = new Trio(directory)) {
+            trio.member(1).migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+            int leader = trio.member(1).node().status().leader();
+            Path files = trio.directory(leader).resolve("sql");
+            assertThatThrownBy(() -> trio.member(leader).transact(sql -> {
+                        sql.update(INSERT_100_MIB);
+                        assertThat(size(files)).isGreaterThan(64 << 20);
+                        throw new IOException("rolled back");
+                    }))
+                    .hasMessage("rolled back");
+            Await.until("the WAL is small", () -> size(files) < 1 << 20);
+            assertThat(trio.member(leader).query(Consistency.LINEARIZABLE, "SELECT id FROM t"))
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void a_checkpoint_does_not_disturb_the_transaction_that_holds_the_write_lock(@TempDir Path directory)
+            throws Exception {
+        try (LocalMember member = LocalMember.upgraded(directory, log)) {
+            member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+            long slot = member.slot();
+            List<Long> sizes = new ArrayList<>();
+            assertThatThrownBy(() -> member.transact(sql -> {
+                        sql.update(INSERT_100_MIB);
+                        member.machine().checkpoint();
+                        member.query("SELECT 1"); // waits for the apply thread
+                        sizes.add(size(directory));
+                        throw new IOException("rolled back");
+                    }))
+                    .hasMessage("rolled back");
+            assertThat(member.machine().durableSlot()).isEqualTo(slot);
+            assertThat(sizes).singleElement().matches(bytes -> bytes > 64 << 20);
+        }
+    }
+
+    @Test
+    void an_open_reader_delays_the_truncation_but_no_transaction(@TempDir Path directory) throws Exception {
+        try (LocalMember member = LocalMember.upgraded(directory, log)) {
+            member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+            member.update(INSERT_100_MIB);
+            try (Readers.Reader reader = member.machine().readers().begin()) {
+                member.machine().checkpoint();
+                assertThat(member.update("DELETE FROM t WHERE id = 1")).isEqualTo(1);
+                assertThat(size(directory)).isGreaterThan(100 << 20);
+                assertThat(reader.connection().isClosed()).isFalse();
+            }
+            member.machine().checkpoint();
+            Await.until("the WAL is empty", () -> size(directory) == 0);
+        }
+    }
+
+    private static void end(List<Readers.Reader> open) {
+        open.forEach(Readers.Reader::close);
+        open.clear();
+    }
+
+    private static long size(Path directory) throws IOException {
+        return Files.size(directory.resolve("db-1-wal"));
+    }
+}
