@@ -1,14 +1,16 @@
 package dev.multipaxos.sql.shell;
 
 import dev.multipaxos.Membership;
+import dev.multipaxos.NodeListener;
 import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -67,16 +69,25 @@ final class ServeCommand implements Callable<Integer> {
         int id = node != null ? node : membership.members().get(0).id();
         Tls tls = tlsOptions.tls();
         PrintWriter out = spec.commandLine().getOut();
+        BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
+        NodeListener listener = new NodeListener() {
+            @Override
+            public void stopped(Throwable cause) {
+                failures.add(cause);
+            }
+        };
         try (SqlDatabase database = SqlDatabase.builder(directory)
                 .member(id, membership)
                 .node(settings -> settings.transport(tls == null ? NettyTransport.tcp() : NettyTransport.tls(tls)))
+                .node(settings -> settings.listener(listener))
                 .start()) {
             Runtime.getRuntime().addShutdownHook(new Thread(database::close, "sql-shutdown"));
             if (imported != null && database.importDatabase(imported)) {
                 out.println("imported " + imported);
             }
             out.println("member " + id + " of " + String.join(",", members) + " is running; press Ctrl-C to stop it");
-            new CountDownLatch(1).await();
+            Throwable cause = failures.take();
+            throw new IOException("member " + id + " has stopped: " + cause.getMessage(), cause);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

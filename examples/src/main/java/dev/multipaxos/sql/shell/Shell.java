@@ -33,14 +33,16 @@ final class Shell implements ScriptRunner.Listener, AutoCloseable {
     private final Sessions sessions;
     private final Session session;
     private final PrintWriter out;
+    private final PrintWriter err;
     private RowFormat format;
     private boolean readsFile; // whether a script is running in a session of its own
 
-    Shell(Sessions sessions, RowFormat format, PrintWriter out) {
+    Shell(Sessions sessions, RowFormat format, PrintWriter out, PrintWriter err) {
         this.sessions = sessions;
         this.session = sessions.open();
         this.format = format;
         this.out = out;
+        this.err = err;
     }
 
     /** Runs a script up to its first error. */
@@ -53,7 +55,7 @@ final class Shell implements ScriptRunner.Listener, AutoCloseable {
      *
      * @return whether all statements succeeded
      */
-    boolean interact(InputStream in, PrintWriter err) {
+    boolean interact(InputStream in) {
         session.ping();
         out.println("Enter .help for the commands.");
         ScriptRunner runner = new ScriptRunner(session, this);
@@ -112,6 +114,11 @@ final class Shell implements ScriptRunner.Listener, AutoCloseable {
         }
         out.flush();
         return true;
+    }
+
+    @Override
+    public void ignored(DotCommand command) {
+        err.println("warning: " + command.name() + " has no effect in this shell; see .help");
     }
 
     private void mode(List<String> arguments) {

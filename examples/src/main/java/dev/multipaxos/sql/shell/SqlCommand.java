@@ -97,12 +97,13 @@ public final class SqlCommand implements Callable<Integer> {
                 Shell shell = new Shell(
                         new Sessions(new RemoteEndpoint(client)),
                         csv ? RowFormat.CSV : RowFormat.TABLE,
-                        spec.commandLine().getOut())) {
+                        spec.commandLine().getOut(),
+                        spec.commandLine().getErr())) {
             if (statements != null) {
                 byte[] script = String.join("\n;\n", statements).getBytes(StandardCharsets.UTF_8);
                 shell.run("the command line", new ByteArrayInputStream(script));
             } else if (isTerminal) {
-                return shell.interact(in, spec.commandLine().getErr()) ? 0 : FAILED;
+                return shell.interact(in) ? 0 : FAILED;
             } else {
                 shell.run("standard input", in);
             }

@@ -2,6 +2,7 @@ package dev.multipaxos.sql.shell;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.examples.kv.demo.FreePorts;
 import dev.multipaxos.operator.BackupOptions;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -162,6 +164,52 @@ class SqlCommandTest {
             assertThat(run("", false, first.address(), ".import '" + export + "'")
                             .err())
                     .contains("already imported");
+        }
+    }
+
+    @Test
+    void a_sqlite3_command_without_effect_causes_a_warning() {
+        assertThat(run("", false, server.address(), ".headers off"))
+                .extracting(Output::code, output -> output.err().strip())
+                .containsExactly(0, "warning: .headers has no effect in this shell; see .help");
+    }
+
+    @Test
+    void the_server_and_the_shell_use_tls_when_given_certificates() throws Exception {
+        assumeTrue(openssl("version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");
+        String newKey = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
+        openssl(newKey + " -subj /CN=authority -keyout ca.key -out ca.pem");
+        for (String name : List.of("node", "client")) {
+            openssl(newKey + " -CA ca.pem -CAkey ca.key -subj /CN=" + name + " -addext basicConstraints=CA:FALSE"
+                    + " -addext subjectAltName=URI:multipaxos://shop/" + name + "/1 -keyout " + name + ".key -out "
+                    + name + ".pem");
+        }
+        try (Server secure = Server.start("secure", tlsOptions("node").toArray(String[]::new))) {
+            List<String> arguments = new ArrayList<>(tlsOptions("client"));
+            arguments.addAll(List.of("--csv", secure.address(), "SELECT 1 AS n"));
+            assertThat(succeed(arguments.toArray(String[]::new))).isEqualTo("n\n1\n");
+        }
+    }
+
+    private static List<String> tlsOptions(String name) {
+        return List.of(
+                "--certificate=" + directory.resolve(name + ".pem"),
+                "--key=" + directory.resolve(name + ".key"),
+                "--trust=" + directory.resolve("ca.pem"));
+    }
+
+    /** {@return the output of a successful run; empty if OpenSSL is not installed} */
+    private static String openssl(String arguments) throws InterruptedException {
+        try {
+            Process process = new ProcessBuilder(("openssl " + arguments).split(" ", -1))
+                    .directory(directory.toFile())
+                    .redirectErrorStream(true)
+                    .start();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertThat(process.waitFor()).as(output).isZero();
+            return output;
+        } catch (IOException e) {
+            return "";
         }
     }
 

@@ -50,7 +50,8 @@ public final class BackupExporter {
         } catch (PaxosException | CompletionException e) {
             Throwable cause = e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
             throw new IOException(
-                    "the backup cannot be replayed. Check that it is the backup of a SQL database: "
+                    "the backup cannot be replayed. Check that it is the backup of a SQL database. If the cluster"
+                            + " had its own limits and group, pass them to SqlDatabase.exportBackup: "
                             + cause.getMessage(),
                     cause);
         } finally {

@@ -42,6 +42,9 @@ public final class ScriptRunner {
 
         /** {@return whether the listener knows the command and has executed it} */
         boolean execute(DotCommand command) throws IOException;
+
+        /** Is notified of a command that the listener does not know, and that would only affect the output. */
+        default void ignored(DotCommand command) {}
     }
 
     /** Discards the output. Queries still run to their end, because any row may cause an error. */
@@ -160,7 +163,11 @@ public final class ScriptRunner {
                 : inTransaction
                         ? "The transaction that begins at " + start + " was rolled back"
                         : "The script was stopped at " + start;
-        return place + ": " + failure.getMessage() + ". " + effect + "; any earlier statements have taken effect";
+        String message = String.valueOf(failure.getMessage());
+        if (message.contains("syntax error") && message.contains("\u00A0")) {
+            message += ". The statement has no-break spaces (U+00A0): replace them with ordinary spaces";
+        }
+        return place + ": " + message + ". " + effect + "; any earlier statements have taken effect";
     }
 
     private void runAll(ScriptReader script) throws IOException {
@@ -263,7 +270,9 @@ public final class ScriptRunner {
             return;
         } else if (command.name().equals(".read")) {
             include(command.file());
-        } else if (!IGNORED.contains(command.name())) {
+        } else if (IGNORED.contains(command.name())) {
+            listener.ignored(command);
+        } else {
             throw SqlFailure.refused("the dot command " + command.name() + " is not supported. If the script is meant"
                     + " for the sqlite3 shell, run it there and import the resulting database file");
         }

@@ -3,6 +3,7 @@ package dev.multipaxos.sql.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.operator.BackupKeys;
 import dev.multipaxos.operator.BackupOptions;
@@ -82,6 +83,28 @@ class BackupExportTest {
                     .containsExactly("in the snapshot", "in the log");
             assertThat(PlainSqlite.column(export, "SELECT name FROM sqlite_master WHERE sql IS NOT NULL"))
                     .containsExactly("item", "by_n");
+        }
+    }
+
+    @Test
+    void the_backup_of_a_cluster_with_its_own_limits_and_group_is_exported_with_these_settings() throws Exception {
+        Limits limits = Limits.defaults().withValueBytes(2 << 20);
+        String address = freeAddress();
+        try (SqlDatabase member = SqlDatabase.builder(directory.resolve("member"))
+                        .member(1, Membership.of("1=" + address))
+                        .node(node -> node.group(5).limits(limits.withAlpha(16)))
+                        .start();
+                Operator operator = Operator.start(NettyTransport.tcp(), 5, limits)) {
+            member.migrate("001", "CREATE TABLE t(n)", "INSERT INTO t VALUES(7)");
+            operator.backUp(List.of(address), directory.resolve("backup"), BackupOptions.defaults());
+        }
+        Path file = directory.resolve("export");
+        try (Restoration backup = Restoration.ofBackup(directory.resolve("backup"))) {
+            assertThatThrownBy(() -> SqlDatabase.exportBackup(backup, file)).hasMessageContaining("limits and group");
+            SqlDatabase.exportBackup(backup, file, node -> node.group(5).limits(limits));
+        }
+        try (Connection export = PlainSqlite.open(file)) {
+            assertThat(PlainSqlite.column(export, "SELECT n FROM t")).containsExactly("7");
         }
     }
 

@@ -125,6 +125,7 @@ class ScriptsTest {
                         + "VALUES('table','f','f',0,'CREATE VIRTUAL TABLE f USING fts5(a)');"))
                 .hasMessageContaining("line 1")
                 .hasMessageContaining("Virtual tables are not supported");
+        assertThatThrownBy(() -> run("DROP\u00A0TABLE t;")).hasMessageContaining("no-break spaces");
         assertThatThrownBy(() -> cluster.first().runScript(directory.resolve("missing.sql")))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("missing.sql does not exist");
