@@ -154,6 +154,27 @@ class CheckpointsTest {
         }
     }
 
+    @Test
+    void the_apply_thread_leaves_a_large_commit_to_the_next_checkpoint(@TempDir Path directory) throws Exception {
+        List<LocalMember> running = new CopyOnWriteArrayList<>();
+        List<Long> sizes = new CopyOnWriteArrayList<>();
+        CrashPoints largeCommit = moment -> {
+            if (moment.equals("a checkpoint is done") && !running.isEmpty()) {
+                running.remove(0).migrate("2", "CREATE INDEX i ON t(substr(v, 1, 100000))");
+                sizes.add(directory.resolve("db-1-wal").toFile().length());
+            }
+        };
+        try (LocalMember member = new LocalMember(directory, log, largeCommit)) {
+            member.upgrade();
+            member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+            member.update(INSERT_100_MIB);
+            running.add(member);
+            member.machine().checkpoint();
+            assertThat(sizes).singleElement().matches(bytes -> bytes > 100 << 20);
+            Await.until("the WAL is empty", () -> size(directory) == 0);
+        }
+    }
+
     private static void end(List<Readers.Reader> open) {
         open.forEach(Readers.Reader::close);
         open.clear();
