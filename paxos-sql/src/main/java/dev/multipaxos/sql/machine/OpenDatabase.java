@@ -59,7 +59,7 @@ record OpenDatabase(
     }
 
     /**
-     * Closes the connection and keeps the write-ahead log. SQLite's last connection would checkpoint and delete the log,
+     * Closes the connection and keeps the write-ahead log. SQLite's last connection would checkpoint and delete it,
      * which relies on fsync. A read-only connection cannot do that, so one is closed last.
      */
     void closeWithoutCheckpoint() throws SQLException {

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * Stores slots in the open database. A SQLite transaction holds one or more complete slots, with the last slot's number
  * and the library's entries. A crash therefore rolls back only complete slots, which are then executed again.
  *
- * <p>SQLite has one writer, so this class takes the database from the leader's {@link Sequencer} for each transaction. A
- * slot that changes no rows is not worth interrupting the sequencer for. It is stored with a later slot, and until then
- * it is not durable and stays in the journal. Owned by the apply thread.
+ * <p>SQLite has one writer, so this class takes the database from the leader's {@link Sequencer} for each transaction.
+ * A slot that changes no rows is not worth interrupting the sequencer for. It is stored with a later slot, and until
+ * then it is not durable and stays in the journal. Owned by the apply thread.
  */
 final class SlotStore implements AutoCloseable {
     private final DatabaseFiles files;
