@@ -245,10 +245,8 @@ final class BatchBuilder {
             suspend(current);
             return;
         }
-        if (write.getEnd() != Write.End.NONE) {
+        if (write.getEnd() != Write.End.NONE || response.getFailure().getRolledBack()) {
             finish(current, step, response);
-        } else if (response.getFailure().getRolledBack()) {
-            abort(transaction, response.build());
         } else {
             if (current.runner().shares()) {
                 remember(transaction, write, response);

@@ -101,7 +101,7 @@ final class OpenBatch {
         finished.add(new Finished(step, response.toBuilder().setBatch(base + 1).build()));
         callers.add(write.getCaller());
         closed |= step.proposedByCaller || transaction.first.hasMigration();
-        if (!step.proposedByCaller && write.getEnd() != Write.End.ROLLBACK) {
+        if (!step.proposedByCaller && write.getEnd() != Write.End.ROLLBACK && write.getEnd() != Write.End.NONE) {
             log.append(Effect.newBuilder()
                     .setReceipt(Receipt.newBuilder()
                             .setCaller(write.getCaller())

@@ -28,7 +28,7 @@ public final class History {
 
     /** Records a statement with its {@link Result} or {@link Failure}. */
     public void add(Statement statement, MessageLite outcome) {
-        if (!complete) {
+        if (!complete || (outcome instanceof Failure failure && isInterruption(failure))) {
             return;
         }
         // Digests are rarely needed, so a small outcome is kept as it is.
@@ -42,6 +42,11 @@ public final class History {
         if (bytes > BYTES_MAX) {
             discard();
         }
+    }
+
+    /** An interrupted query has no effect, and has shown its caller nothing. */
+    private static boolean isInterruption(Failure failure) {
+        return failure.getKind() == Failure.Kind.TIMEOUT || failure.getKind() == Failure.Kind.CANCELLED;
     }
 
     /** Records that the transaction cannot be replayed. */

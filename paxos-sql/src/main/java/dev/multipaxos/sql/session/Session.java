@@ -290,6 +290,7 @@ public final class Session implements AutoCloseable {
             return Cursor.of(result);
         } catch (SqlFailure e) {
             current.failure = e.failure().getRolledBack() ? e.getMessage() : null;
+            current.history.add(statement, e.failure());
             throw e;
         }
     }
@@ -318,12 +319,19 @@ public final class Session implements AutoCloseable {
     }
 
     private List<Result> onLeader(List<Statement> statements) {
+        try {
+            return noted(statements, step(statements));
+        } catch (SqlFailure e) {
+            noted(statements, e.completed());
+            throw e;
+        }
+    }
+
+    private List<Result> step(List<Statement> statements) {
         Transaction current = current();
         if (current == null) {
-            return noted(
-                    statements,
-                    new LeaderTransaction(caller, firstStep(settings), new History(), retryTimeout)
-                            .step(statements, Write.End.AUTO_COMMIT));
+            return new LeaderTransaction(caller, firstStep(settings), new History(), retryTimeout)
+                    .step(statements, Write.End.AUTO_COMMIT);
         }
         LeaderTransaction onLeader = current.onLeader;
         if (onLeader == null) {
@@ -334,7 +342,7 @@ public final class Session implements AutoCloseable {
             current.used = true;
         }
         try {
-            return noted(statements, onLeader.step(statements, Write.End.NONE));
+            return onLeader.step(statements, Write.End.NONE);
         } catch (SqlFailure | PaxosException e) {
             current.failure = onLeader.isOpen() ? null : e.getMessage();
             throw e;

@@ -1,5 +1,6 @@
 package dev.multipaxos.sql.session;
 
+import com.google.protobuf.MessageLite;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Read;
@@ -66,8 +67,14 @@ final class SnapshotReads {
             Response response = sendInSnapshot(read);
             if (!hasSnapshot) {
                 return false;
-            } else if (response.hasFailure()
-                    || !History.digest(cursor(read, response).toResult()).equals(statement.getSeen())) {
+            }
+            MessageLite outcome;
+            try {
+                outcome = cursor(read, response).toResult();
+            } catch (SqlFailure e) {
+                outcome = e.failure();
+            }
+            if (!History.digest(outcome).equals(statement.getSeen())) {
                 throw History.conflict(statement);
             }
         }
