@@ -6,7 +6,6 @@ import dev.multipaxos.sql.text.SqlText;
 import dev.multipaxos.sql.text.SqlText.Token;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
@@ -14,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies an {@code ALTER TABLE … ADD CHECK} whose outcome could differ between members. SQLite tests the existing rows
- * with the real clock and time zone here, although it forbids both when a row is written. A trial run refuses such a
- * statement if its text shows the problem, but logs of earlier versions contain them.
+ * with the real clock and time zone here, although it forbids both when a row is written. Logs of earlier versions contain
+ * such statements.
  *
  * <p>The rows are tested at the time of the log, which is the result that members got when they applied the command
  * without delay. If the log cannot reproduce the expression, the result of the successful trial run stands.
@@ -72,22 +71,6 @@ final class AddedCheck {
             Connections.run(copy, statement.text());
             altered = Schema.definition(copy, table);
         }
-        long version;
-        try (PreparedStatement select = connection.prepareStatement("PRAGMA main.schema_version");
-                ResultSet rows = select.executeQuery()) {
-            rows.next();
-            version = rows.getLong(1);
-        }
-        Connections.run(connection, "PRAGMA writable_schema=ON");
-        try (PreparedStatement update = connection.prepareStatement(
-                "UPDATE main.sqlite_schema SET sql=? WHERE type='table' AND name=? COLLATE NOCASE")) {
-            update.setString(1, altered);
-            update.setString(2, table);
-            update.executeUpdate();
-            // makes all connections reload the schema
-            Connections.run(connection, "PRAGMA main.schema_version=" + (version + 1));
-        } finally {
-            Connections.run(connection, "PRAGMA writable_schema=OFF");
-        }
+        Schema.redefine(connection, table, altered);
     }
 }

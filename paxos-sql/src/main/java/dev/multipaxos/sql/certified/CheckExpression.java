@@ -60,17 +60,6 @@ final class CheckExpression {
         }
     }
 
-    /** {@return all CHECK expressions of a statement} */
-    static List<CheckExpression> in(SqlText statement) {
-        List<CheckExpression> checks = new ArrayList<>();
-        for (int i = 0; i + 1 < statement.tokens().size(); i++) {
-            if (statement.tokens().get(i).is("CHECK")) {
-                checks.add(new CheckExpression(statement, i));
-            }
-        }
-        return checks;
-    }
-
     /** Splits a list in parentheses at its commas. An empty list yields one empty argument. */
     private List<Argument> arguments(int parenthesis) {
         List<Argument> arguments = new ArrayList<>();
@@ -112,17 +101,12 @@ final class CheckExpression {
         return token.isName() && tokens.get(index + 1).isOther("(") && functions.contains(lowerCase(token));
     }
 
-    static boolean isChangingWord(Token token) {
+    private static boolean isChangingWord(Token token) {
         return token.kind() == SqlText.Kind.WORD && CHANGING_WORDS.contains(lowerCase(token));
     }
 
     private static String lowerCase(Token token) {
         return token.text().toLowerCase(Locale.ROOT);
-    }
-
-    /** {@return the tokens of the expression, from its opening parenthesis} */
-    List<Token> tokens() {
-        return tokens.subList(open, close);
     }
 
     boolean callsDateFunction() {
@@ -140,16 +124,6 @@ final class CheckExpression {
             }
         }
         return literal(modifiers, ZONE_MODIFIERS);
-    }
-
-    /** {@return a part whose value differs between members; null if there is none} */
-    @Nullable
-    String nondeterministicPart() {
-        String part = irreproduciblePart();
-        if (part != null) {
-            return part;
-        }
-        return omittedTimeValues.isEmpty() ? literal(timeValues, CLOCK_VALUES) : "the current time";
     }
 
     private @Nullable String literal(List<Argument> arguments, List<String> values) {

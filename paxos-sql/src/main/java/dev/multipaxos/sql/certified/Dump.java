@@ -90,8 +90,9 @@ public final class Dump {
      * @throws IOException if the stream fails or is malformed
      */
     public static void read(DumpHead head, InputStream in, Connection connection) throws IOException, SQLException {
+        VirtualColumns virtualColumns = new VirtualColumns(connection);
         for (String table : head.getTablesList()) {
-            Connections.run(connection, table);
+            virtualColumns.createWithout(table);
         }
         try (PreparedStatement insert = connection.prepareStatement("INSERT INTO paxos_migration VALUES(?,?,?)")) {
             for (Migrate migration : head.getMigrationsList()) {
@@ -114,6 +115,7 @@ public final class Dump {
             Connections.run(connection, "DELETE FROM " + Schema.SEQUENCE);
             readRows(in, connection, "INSERT INTO " + Schema.SEQUENCE + "(name, seq) VALUES(?,?)");
         }
+        virtualColumns.restore();
         for (String other : head.getOthersList()) {
             Connections.run(connection, other); // Building an index after loading the rows is faster.
         }

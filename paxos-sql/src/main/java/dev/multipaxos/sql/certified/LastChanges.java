@@ -1,6 +1,5 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.sql.proto.SqlProto.Changed;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -65,14 +64,5 @@ final class LastChanges {
             statement.executeUpdate();
         }
         unstored.clear();
-    }
-
-    List<Changed> all() {
-        return slots.entrySet().stream()
-                .map(entry -> Changed.newBuilder()
-                        .setTable(entry.getKey())
-                        .setSlot(entry.getValue())
-                        .build())
-                .toList();
     }
 }

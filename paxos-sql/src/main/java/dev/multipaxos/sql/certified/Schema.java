@@ -2,6 +2,7 @@ package dev.multipaxos.sql.certified;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.text.SqlText;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -15,7 +16,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -59,11 +59,7 @@ record Schema(long number, List<Table> tables) {
     }
 
     private static boolean isOfApplication(String name) {
-        return !folded(name).startsWith("sqlite_") && !isOfLibrary(name);
-    }
-
-    static boolean isOfLibrary(String name) {
-        return folded(name).startsWith(RESERVED);
+        return !folded(name).startsWith("sqlite_") && !folded(name).startsWith(RESERVED);
     }
 
     private static Table table(
@@ -119,6 +115,27 @@ record Schema(long number, List<Table> tables) {
         }
     }
 
+    /** Replaces the CREATE TABLE statement of a table, without changing or testing its rows. */
+    static void redefine(Connection connection, String table, String definition) throws SQLException {
+        long version;
+        try (PreparedStatement select = connection.prepareStatement("PRAGMA main.schema_version");
+                ResultSet rows = select.executeQuery()) {
+            rows.next();
+            version = rows.getLong(1);
+        }
+        Connections.run(connection, "PRAGMA writable_schema=ON");
+        try (PreparedStatement update = connection.prepareStatement(
+                "UPDATE main.sqlite_schema SET sql=? WHERE type='table' AND name=? COLLATE NOCASE")) {
+            update.setString(1, definition);
+            update.setString(2, table);
+            update.executeUpdate();
+            // makes all connections reload the schema
+            Connections.run(connection, "PRAGMA main.schema_version=" + (version + 1));
+        } finally {
+            Connections.run(connection, "PRAGMA writable_schema=OFF");
+        }
+    }
+
     /** {@return the names of the generated columns that are not stored} */
     static List<String> virtualColumns(Connection connection, String table) throws SQLException {
         List<String> columns = new ArrayList<>();
@@ -168,55 +185,28 @@ record Schema(long number, List<Table> tables) {
 
     /**
      * A foreign key, or one column of a composite foreign key.
-     * @param column the referencing column
      * @param parent the referenced table
-     * @param onUpdate the action when the parent's key changes
      * @param onDelete the action when the parent row is deleted
      */
-    record ForeignKey(String column, String parent, String onUpdate, String onDelete) {
-        boolean actsOnUpdate() {
-            return acts(onUpdate);
-        }
-
+    private record ForeignKey(String parent, String onDelete) {
         boolean actsOnDelete() {
-            return acts(onDelete);
+            return cascadesOnDelete() || onDelete.startsWith("SET ");
         }
 
         boolean cascadesOnDelete() {
             return onDelete.equals("CASCADE");
         }
-
-        private static boolean acts(String action) {
-            return action.equals("CASCADE") || action.startsWith("SET ");
-        }
     }
 
-    static List<ForeignKey> foreignKeys(Connection connection, String table) throws SQLException {
+    private static List<ForeignKey> foreignKeys(Connection connection, String table) throws SQLException {
         List<ForeignKey> keys = new ArrayList<>();
         try (Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery("PRAGMA foreign_key_list(" + SqlText.quoted(table) + ")")) {
             while (rows.next()) {
-                keys.add(new ForeignKey(
-                        rows.getString("from"),
-                        rows.getString("table"),
-                        rows.getString("on_update"),
-                        rows.getString("on_delete")));
+                keys.add(new ForeignKey(rows.getString("table"), rows.getString("on_delete")));
             }
         }
         return keys;
-    }
-
-    /** {@return a column's default expression; empty if it has none} */
-    static String defaultOf(Connection connection, String table, String column) throws SQLException {
-        try (PreparedStatement select =
-                connection.prepareStatement("SELECT dflt_value FROM pragma_table_xinfo(?) WHERE name=?")) {
-            select.setString(1, table);
-            select.setString(2, column);
-            try (ResultSet rows = select.executeQuery()) {
-                String value = rows.next() ? rows.getString(1) : null;
-                return value == null ? "" : value;
-            }
-        }
     }
 
     /** {@return the table of this name, in any letter case; null if there is none} */
@@ -257,21 +247,12 @@ record Schema(long number, List<Table> tables) {
      * reports the first violation, which must be the same on every member.
      */
     static List<Created> created(Connection connection) throws SQLException {
-        return created(connection, (name, table) -> isOfApplication(name));
-    }
-
-    /** {@return the definitions of the library's tables, and of any index on them} */
-    static List<Created> ofLibrary(Connection connection) throws SQLException {
-        return created(connection, (name, table) -> isOfLibrary(name) || isOfLibrary(table));
-    }
-
-    private static List<Created> created(Connection connection, BiPredicate<String, String> names) throws SQLException {
         List<Created> created = new ArrayList<>();
         try (Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery(
-                        "SELECT type, name, sql, tbl_name FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY rowid")) {
+                        "SELECT type, name, sql FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY rowid")) {
             while (rows.next()) {
-                if (names.test(rows.getString(2), rows.getString(4))) {
+                if (isOfApplication(rows.getString(2))) {
                     created.add(new Created(rows.getString(1), rows.getString(2), rows.getString(3)));
                 }
             }

@@ -1,7 +1,6 @@
 package dev.multipaxos.sql.effects;
 
 import dev.multipaxos.sql.proto.SqlProto.Row;
-import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.Prepared;
 import dev.multipaxos.sql.sqlite.StatementCache;
@@ -9,14 +8,14 @@ import dev.multipaxos.sql.text.SqlText;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.Objects;
 
-/** Converts a database from command format 1 to format 2, inside the transaction of a slot. */
+/**
+ * Converts a database from command format 1 to format 2, inside the transaction of a slot. It removes the differences
+ * that format 1 allowed between members. It must accept every database of format 1, because a failure would stop all
+ * members.
+ */
 public final class FormatUpgrade {
     /** The value of {@code paxos_format.format}. A database of format 1 does not have that table. */
     public static final int FORMAT = 2;
@@ -38,11 +37,11 @@ public final class FormatUpgrade {
     /** Converts the database. The connection must not be used after the transaction has committed. */
     public static void run(Connection connection) throws SQLException {
         StatementCache statements = new StatementCache(connection);
-        statements.runOnce("PRAGMA ignore_check_constraints=ON");
-        for (Catalog.Entry entry : new Catalog(statements).entries()) {
-            if (entry.isApplicationTable() && new TableShape(statements, entry.name()).hasHiddenRowid()) {
-                renumber(statements, entry);
-            }
+        for (Catalog.Entry table : applicationTables(statements)) {
+            new TableRewriter(statements, table.name()).run();
+        }
+        if (new Catalog(statements).hasSequences()) {
+            normalizeSequences(statements);
         }
         statements.runOnce("DELETE FROM paxos_changed");
         statements.runOnce("CREATE TABLE paxos_format(format INTEGER NOT NULL, batch INTEGER NOT NULL)");
@@ -54,39 +53,30 @@ public final class FormatUpgrade {
         statements.clear();
     }
 
+    private static List<Catalog.Entry> applicationTables(StatementCache statements) throws SQLException {
+        return new Catalog(statements)
+                .entries().stream().filter(Catalog.Entry::isApplicationTable).toList();
+    }
+
     /**
-     * Numbers the rows in the order of their primary key, because format 1 let rowids differ between members. The rows
-     * are rewritten while the connection sees only a plain table, so no foreign key, constraint or generated column can
-     * interfere. The indexes are rebuilt afterwards.
+     * Makes {@code sqlite_sequence} equal on all members. A member that has installed a snapshot has its rows in the order
+     * of their names, and lacks the table if the last table with AUTOINCREMENT was dropped.
      */
-    private static void renumber(StatementCache statements, Catalog.Entry table) throws SQLException {
-        String name = "main." + SqlText.quoted(table.name());
-        List<String> stored = new ArrayList<>();
-        Map<Long, String> key = new TreeMap<>();
-        for (Row column : statements.rows(
-                "SELECT name, pk FROM pragma_table_xinfo(?, 'main') WHERE hidden <> 2", Cells.of(table.name()))) {
-            stored.add(SqlText.quoted(column.getCells(0).getText()));
-            key.put(column.getCells(1).getInteger(), stored.get(stored.size() - 1) + " COLLATE BINARY");
+    private static void normalizeSequences(StatementCache statements) throws SQLException {
+        if (applicationTables(statements).stream()
+                .flatMap(table -> SqlText.statements(Objects.requireNonNull(table.sql())).stream())
+                .anyMatch(definition -> definition.has("AUTOINCREMENT"))) {
+            List<Row> sequences = statements.rows("SELECT name, seq FROM main.sqlite_sequence ORDER BY name");
+            statements.runOnce("DELETE FROM main.sqlite_sequence");
+            for (Row sequence : sequences) {
+                statements.get("INSERT INTO main.sqlite_sequence VALUES(?,?)").run(sequence.getCellsList());
+            }
+            return;
         }
-        key.remove(0L);
-        String plain =
-                IntStream.range(0, stored.size()).mapToObj(i -> "c" + i).collect(Collectors.joining(",", "(", ")"));
-        statements.runOnce("CREATE TEMP TABLE paxos_copy" + plain);
-        statements.runOnce("INSERT INTO temp.paxos_copy SELECT " + String.join(",", stored) + " FROM " + name
-                + " ORDER BY " + String.join(",", key.values()));
-        Row.Builder substitute = statements
-                .rows(
-                        "SELECT rowid, type, name, tbl_name, rootpage FROM main.sqlite_schema WHERE rowid = ?",
-                        Cells.of(table.rowid()))
-                .get(0)
-                .toBuilder()
-                .addCells(Cells.of("CREATE TABLE " + SqlText.quoted(table.name()) + plain));
-        SchemaEditor editor = new SchemaEditor(statements);
-        editor.hide("true", substitute.build());
-        statements.runOnce("DELETE FROM " + name);
-        statements.runOnce("INSERT INTO " + name + " SELECT * FROM temp.paxos_copy ORDER BY rowid");
-        editor.reload();
-        statements.runOnce("DROP TABLE temp.paxos_copy");
-        statements.runOnce("REINDEX " + name);
+        statements.runOnce("PRAGMA writable_schema=ON"); // SQLite does not drop the table under its own name.
+        statements.runOnce("UPDATE main.sqlite_schema SET name = 'paxos_unused', tbl_name = 'paxos_unused',"
+                + " sql = 'CREATE TABLE paxos_unused(name,seq)' WHERE name = 'sqlite_sequence'");
+        new SchemaEditor(statements).reload();
+        statements.runOnce("DROP TABLE main.paxos_unused");
     }
 }
