@@ -116,20 +116,11 @@ public final class Bank implements Callable<Integer> {
         ServerProcess killed = null;
         try (Tellers tellers = new Tellers(clients, addresses)) {
             long before = 0;
-            long conflictsBefore = 0;
             for (int second = 1; second <= seconds; second++) {
                 Thread.sleep(1_000);
                 long now = tellers.paid.get();
-                long conflicts = tellers.conflicts();
-                out.printf(
-                        Locale.ROOT,
-                        "%3d s  %,7d transfers  %,5d conflicts  totals %s%n",
-                        second,
-                        now - before,
-                        conflicts - conflictsBefore,
-                        totals());
+                out.printf(Locale.ROOT, "%3d s  %,7d transfers  totals %s%n", second, now - before, totals());
                 before = now;
-                conflictsBefore = conflicts;
                 if (second == KILLED_AFTER) {
                     killed = leader();
                     killed.kill();

@@ -18,7 +18,7 @@ final class Tellers implements AutoCloseable {
     final AtomicLong paid = new AtomicLong();
     /** The number of transfers that were rejected for insufficient funds. */
     final AtomicLong refused = new AtomicLong();
-    /** The number of transfers that failed because there was no leader or because of repeated conflicts. */
+    /** The number of transfers that failed, for example because there was no leader. */
     final AtomicLong failed = new AtomicLong();
 
     private final SqlClient client;
@@ -32,11 +32,6 @@ final class Tellers implements AutoCloseable {
             threads.add(thread);
             thread.start();
         }
-    }
-
-    /** {@return the number of retries caused by a concurrent transfer on the same account} */
-    long conflicts() {
-        return client.conflicts();
     }
 
     private void work() {
