@@ -16,14 +16,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that DROP TABLE never changes the rows of the remaining tables. */
+/** Tests that DROP TABLE in a migration never changes the rows of the remaining tables. */
 class DroppedParentsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private LocalMember member;
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
-        member = new LocalMember(directory, log);
+        member = LocalMember.upgraded(directory, log);
     }
 
     @AfterEach
@@ -56,29 +56,40 @@ class DroppedParentsTest {
                 "CASCADE | ALTER TABLE customer RENAME TO old; ALTER TABLE customer_new RENAME TO customer; DROP TABLE old",
                 "CASCADE | DROP TABLE customer; ALTER TABLE invoice RENAME TO kept; CREATE TABLE invoice(id); DROP TABLE invoice"
             })
-    void dropping_a_parent_with_rows_is_refused(String action, String script) throws IOException {
+    void dropping_a_parent_with_rows_is_refused(String action, String script) {
         create(action);
         fill();
-        byte[] before = member.dump();
+        DatabaseContents before = DatabaseContents.of(member);
         assertThatThrownBy(() -> member.migrate("2", script))
                 .isInstanceOf(SqlException.Refused.class)
                 .hasMessageContaining("would delete or change the rows of invoice");
-        assertThat(member.dump()).isEqualTo(before);
+        assertThat(DatabaseContents.of(member)).isEqualTo(before);
     }
 
     @Test
-    void dropping_a_parent_with_rows_is_refused_even_if_the_child_table_is_empty() {
+    void a_parent_with_rows_can_be_dropped_while_it_has_no_children() {
         create("CASCADE");
-        member.transact(sql -> sql.update("INSERT INTO customer VALUES(1, 1234)"));
-        assertThatThrownBy(() -> member.migrate("2", "DROP TABLE customer")).isInstanceOf(SqlException.Refused.class);
+        member.update("INSERT INTO customer VALUES(1, 1234)");
+        member.migrate("2", "DROP TABLE customer");
+        assertThat(DatabaseContents.of(member).tables()).containsOnlyKeys("customer_new", "invoice");
+    }
+
+    @Test
+    void a_parent_that_is_rebuilt_with_foreign_keys_off_keeps_its_children() {
+        create("CASCADE");
+        fill();
+        member.migrate(
+                "2", "PRAGMA foreign_keys=OFF; DROP TABLE customer; ALTER TABLE customer_new RENAME TO customer");
+        assertThat(member.query("SELECT * FROM invoice")).hasSize(2);
+        member.update("DELETE FROM customer");
+        assertThat(member.query("SELECT * FROM invoice")).isEmpty();
     }
 
     @Test
     void an_empty_parent_can_be_rebuilt() {
         create("CASCADE");
-        assertThat(member.migrate("2", "DROP TABLE customer; ALTER TABLE customer_new RENAME TO customer")
-                        .hasCommitted())
-                .isTrue();
+        member.migrate("2", "DROP TABLE customer; ALTER TABLE customer_new RENAME TO customer");
+        assertThat(DatabaseContents.of(member).tables()).containsOnlyKeys("customer", "invoice");
     }
 
     @ParameterizedTest

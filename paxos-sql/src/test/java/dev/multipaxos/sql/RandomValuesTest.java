@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.SqlText;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -18,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -82,6 +88,10 @@ class RandomValuesTest {
             "CREATE TABLE t(a INTEGER PRIMARY KEY, b, c); CREATE UNIQUE INDEX i ON t(c) WHERE b IS NULL; CREATE INDEX j ON t(lower(b))",
             "CREATE TABLE t(a INTEGER PRIMARY KEY); ALTER TABLE t ADD COLUMN b TEXT DEFAULT 5; ALTER TABLE t ADD COLUMN c REAL DEFAULT 7");
 
+    /** Tables that only format 2 supports. */
+    private static final List<String> KEYLESS_TABLES = List.of(
+            "CREATE TABLE t(a, b TEXT, c REAL)", "CREATE TABLE t(a NUMERIC UNIQUE, b, c TEXT COLLATE NOCASE UNIQUE)");
+
     private static @Nullable Object value(SplittableRandom random) {
         return VALUES.get(random.nextInt(VALUES.size()));
     }
@@ -106,9 +116,40 @@ class RandomValuesTest {
         };
     }
 
+    static IntStream tables() {
+        return IntStream.range(0, TABLES.size() + KEYLESS_TABLES.size());
+    }
+
+    @ParameterizedTest
+    @MethodSource("tables")
+    void every_value_is_replicated_exactly_as_sqlite_stores_it(int schema, @TempDir Path directory) throws Exception {
+        SplittableRandom random = new SplittableRandom(schema);
+        int succeeded = 0;
+        try (ComparedMembers members = new ComparedMembers(directory)) {
+            String table = schema < TABLES.size() ? TABLES.get(schema) : KEYLESS_TABLES.get(schema - TABLES.size());
+            members.migrate("1", table);
+            if (table.endsWith("STRICT")) {
+                // With a BEFORE trigger, SQLite checks types before other constraints. The leader always has one.
+                members.runAll("CREATE TRIGGER types_first BEFORE INSERT ON t BEGIN SELECT 1; END");
+                members.runAll("CREATE TRIGGER types_first_too BEFORE UPDATE ON t BEGIN SELECT 1; END");
+            }
+            for (int i = 0; i < STATEMENTS; i++) {
+                List<@Nullable Object> statement = statement(random);
+                succeeded += members.run(
+                                String.valueOf(statement.get(0)),
+                                statement.subList(1, statement.size()).toArray())
+                        ? 1
+                        : 0;
+            }
+            members.assertThatMembersEqualSqlite();
+        }
+        assertThat(succeeded).isGreaterThan(STATEMENTS / 5);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11})
-    void every_value_is_replicated_exactly_as_sqlite_stores_it(int schema, @TempDir Path directory) throws Exception {
+    void format_1_replicates_every_value_exactly_as_sqlite_stores_it(int schema, @TempDir Path directory)
+            throws Exception {
         SplittableRandom random = new SplittableRandom(schema);
         List<List<Request>> log = new ArrayList<>();
         int written = 0;
@@ -118,14 +159,14 @@ class RandomValuesTest {
             for (SqlText statement : SqlText.statements(TABLES.get(schema))) {
                 Connections.run(plain, statement.text());
             }
-            one.migrate("1", TABLES.get(schema));
+            one.migrateInFormat1("1", TABLES.get(schema));
             for (int i = 0; i < STATEMENTS; i++) {
                 List<@Nullable Object> statement = statement(random);
                 String sql = String.valueOf(statement.get(0));
                 @Nullable
                 Object[] arguments = statement.subList(1, statement.size()).toArray();
                 try {
-                    Answer answer = one.transact(run -> run.update(sql, arguments));
+                    Answer answer = one.transactInFormat1(run -> run.update(sql, arguments));
                     assertThat(answer.getConflict() + answer.getRefused())
                             .as("%s", statement)
                             .isEmpty();
@@ -137,8 +178,12 @@ class RandomValuesTest {
             }
             other.catchUp();
             assertThat(other.dump()).isEqualTo(one.dump());
-            assertThat(one.query("SELECT * FROM t ORDER BY a, b"))
-                    .isEqualTo(Connections.query(plain, "SELECT * FROM t ORDER BY a, b", List.of()));
+            String all = "SELECT * FROM t ORDER BY a, b";
+            assertThat(one.query(all))
+                    .isEqualTo(Conversions.rows(Result.newBuilder()
+                            .addAllColumns(one.query(all).get(0).columns())
+                            .addAllRows(new StatementCache(plain).rows(all))
+                            .build()));
         }
         assertThat(written).isGreaterThan(STATEMENTS / 5);
     }
@@ -153,15 +198,22 @@ class RandomValuesTest {
     @ParameterizedTest
     @ValueSource(ints = {48, 49, 97, 500})
     void a_table_may_have_many_columns(int columns, @TempDir Path directory) throws Exception {
+        try (ComparedMembers members = new ComparedMembers(directory)) {
+            wideTableScript(columns).forEach(members::runAll);
+            members.assertThatMembersEqualSqlite();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {48, 49, 97, 500})
+    void a_table_may_have_many_columns_in_format_1(int columns, @TempDir Path directory) throws Exception {
         List<List<Request>> log = new ArrayList<>();
-        String names = IntStream.range(1, columns)
-                .mapToObj(i -> ", \"c \"\"" + i + "\"")
-                .collect(Collectors.joining());
+        List<String> script = wideTableScript(columns);
         try (LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
-            one.migrate("1", "CREATE TABLE \"a \"\"b\"(id INTEGER PRIMARY KEY" + names + ")");
-            one.transact(sql -> sql.update("INSERT INTO \"a \"\"b\"(id, \"c \"\"1\") VALUES(1, 1), (2, 'x')"));
-            one.transact(sql -> sql.update("UPDATE \"a \"\"b\" SET \"c \"\"" + (columns - 1) + "\" = 7, id = id + 10"));
+            one.migrateInFormat1("1", script.get(0));
+            one.transactInFormat1(sql -> sql.update(script.get(1)));
+            one.transactInFormat1(sql -> sql.update(script.get(2)));
             other.catchUp();
             assertThat(other.dump()).isEqualTo(one.dump());
             assertThat(other.query("SELECT * FROM \"a \"\"b\"").get(1).values())
@@ -169,6 +221,16 @@ class RandomValuesTest {
                     .startsWith(12L, "x")
                     .endsWith(7L);
         }
+    }
+
+    private static List<String> wideTableScript(int columns) {
+        String names = IntStream.range(1, columns)
+                .mapToObj(i -> ", \"c \"\"" + i + "\"")
+                .collect(Collectors.joining());
+        return List.of(
+                "CREATE TABLE \"a \"\"b\"(id INTEGER PRIMARY KEY" + names + ")",
+                "INSERT INTO \"a \"\"b\"(id, \"c \"\"1\") VALUES(1, 1), (2, 'x')",
+                "UPDATE \"a \"\"b\" SET \"c \"\"" + (columns - 1) + "\" = 7, id = id + 10");
     }
 
     @Test

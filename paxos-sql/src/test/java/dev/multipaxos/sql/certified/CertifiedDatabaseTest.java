@@ -1,9 +1,11 @@
-package dev.multipaxos.sql;
+package dev.multipaxos.sql.certified;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.sql.LocalMember;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.sqlite.Connections;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -16,8 +18,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that one member's database applies the log and keeps its state across restarts and snapshots. */
-class SqlStateMachineTest {
+/** Tests that a database of format 1 applies the log and keeps its state across restarts and snapshots. */
+class CertifiedDatabaseTest {
     private static final String ACCOUNTS =
             "CREATE TABLE account(id INTEGER PRIMARY KEY, balance INTEGER NOT NULL CHECK(balance >= 0), note TEXT) STRICT";
 
@@ -28,8 +30,8 @@ class SqlStateMachineTest {
         byte[] before;
         try (LocalMember member = new LocalMember(directory, log)) {
             assertThat(member.isLost()).isTrue();
-            assertThat(member.migrate("1", ACCOUNTS).getCommitted()).isEqualTo(1);
-            Answer answer = member.transact(sql -> sql.update(
+            assertThat(member.migrateInFormat1("1", ACCOUNTS).getCommitted()).isEqualTo(1);
+            Answer answer = member.transactInFormat1(sql -> sql.update(
                     "INSERT INTO account VALUES(1, 100, ?), (2, 50, ?), (3, 0, NULL)",
                     "it's Zoë's \uD83D\uDE00\0;--",
                     ""));
@@ -48,7 +50,7 @@ class SqlStateMachineTest {
     @Test
     void a_speculative_run_does_not_change_the_database(@TempDir Path directory) throws IOException {
         try (LocalMember member = new LocalMember(directory, log)) {
-            member.migrate("1", ACCOUNTS);
+            member.migrateInFormat1("1", ACCOUNTS);
             byte[] before = member.dump();
             var rehearsed = member.rehearse(sql -> {
                 sql.update("INSERT INTO account VALUES(1, 100, 'x')");
@@ -64,16 +66,16 @@ class SqlStateMachineTest {
     void installing_a_snapshot_produces_an_equal_database(@TempDir Path directory) throws IOException {
         try (LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
-            one.migrate(
+            one.migrateInFormat1(
                     "1",
                     ACCOUNTS,
                     "CREATE TABLE log(id INTEGER PRIMARY KEY AUTOINCREMENT, what ANY) STRICT; CREATE INDEX i ON account(note)");
-            one.transact(sql -> sql.update("INSERT INTO log(what) VALUES(1), (2.5), (x''), (x'00ff'), ('t')"));
-            one.transact(sql -> sql.update("DELETE FROM log WHERE id > 3"));
+            one.transactInFormat1(sql -> sql.update("INSERT INTO log(what) VALUES(1), (2.5), (x''), (x'00ff'), ('t')"));
+            one.transactInFormat1(sql -> sql.update("DELETE FROM log WHERE id > 3"));
             other.executeUpTo(1);
             other.install(one);
             assertThat(other.dump()).isEqualTo(one.dump());
-            one.transact(sql -> sql.update("INSERT INTO log(what) VALUES('next')"));
+            one.transactInFormat1(sql -> sql.update("INSERT INTO log(what) VALUES('next')"));
             other.catchUp();
             assertThat(other.dump()).isEqualTo(one.dump());
             assertThat(other.query("SELECT max(id) AS id FROM log").get(0).getLong("id"))
@@ -88,8 +90,8 @@ class SqlStateMachineTest {
     void equal_databases_have_equal_digests_and_a_changed_value_changes_them(@TempDir Path directory) throws Exception {
         try (LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
-            one.migrate("1", ACCOUNTS);
-            one.transact(sql -> sql.update("INSERT INTO account VALUES(-5, 1, 'a'), (7, 2, 'b')"));
+            one.migrateInFormat1("1", ACCOUNTS);
+            one.transactInFormat1(sql -> sql.update("INSERT INTO account VALUES(-5, 1, 'a'), (7, 2, 'b')"));
             other.install(one);
             assertThat(digests(other)).isEqualTo(digests(one)).hasSizeGreaterThan(1);
             try (Connection damaged =

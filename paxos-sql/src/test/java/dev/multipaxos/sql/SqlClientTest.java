@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
-import dev.multipaxos.PaxosException;
+import dev.multipaxos.sql.sqlite.Connections;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -18,6 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a remote client that connects over TCP to a member. The member uses file storage. */
 class SqlClientTest {
+    private static final String MANY_ROWS =
+            "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 50000) SELECT zeroblob(100) FROM n";
+
     private SqlDatabase database;
     private SqlClient client;
 
@@ -71,7 +74,8 @@ class SqlClientTest {
         assertThatThrownBy(() -> client.execute(new SqlBatch().update("INSERT INTO account VALUES(1, 1, '')")))
                 .isInstanceOf(SqlException.Constraint.class)
                 .hasMessageContaining("UNIQUE constraint failed: account.id");
-        assertThatThrownBy(() -> client.execute(new SqlBatch().update("DROP TABLE account")))
+        assertThatThrownBy(() -> client.execute(
+                        new SqlBatch().update("DROP TABLE account").update("VACUUM")))
                 .isInstanceOf(SqlException.Refused.class);
         assertThatThrownBy(() -> client.query(Consistency.LOCAL, "DELETE FROM account RETURNING id"))
                 .isInstanceOf(SqlException.Refused.class)
@@ -79,10 +83,7 @@ class SqlClientTest {
         assertThatThrownBy(() -> client.query(Consistency.LOCAL, "SELECT * FROM acount"))
                 .isInstanceOf(SqlException.Failed.class)
                 .hasMessageContaining("no such table: acount");
-        assertThatThrownBy(
-                        () -> client.query(
-                                Consistency.LOCAL,
-                                "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 50000) SELECT zeroblob(100) FROM n"))
+        assertThatThrownBy(() -> client.execute(transfer(1, 2, 1).query(MANY_ROWS)))
                 .hasMessageContaining("1048576 bytes");
         assertThat(client.query(Consistency.LINEARIZABLE, "SELECT balance FROM account")
                         .toString())
@@ -115,14 +116,17 @@ class SqlClientTest {
     }
 
     @Test
-    void a_transaction_that_exceeds_the_command_size_limit_is_refused() {
-        assertThatThrownBy(() -> client.execute(
-                        new SqlBatch().update("UPDATE account SET owner = printf('%.*c', 2000000, 'x')")))
-                .isInstanceOfAny(IllegalArgumentException.class, PaxosException.class, SqlException.class)
-                .hasMessageContaining("1048576");
-        assertThatThrownBy(() ->
-                        database.transact(sql -> sql.update("UPDATE account SET owner = printf('%.*c', 2000000, 'x')")))
-                .hasMessageContaining("1048576");
-        assertThat(client.execute(transfer(1, 2, 1))).hasSize(3);
+    void a_query_may_return_more_rows_than_a_batch() {
+        assertThat(client.query(Consistency.LOCAL, MANY_ROWS)).hasSize(50_000);
+    }
+
+    @Test
+    void a_transaction_may_exceed_the_command_size_limit() {
+        client.execute(new SqlBatch().update("UPDATE account SET owner = printf('%.*c', 2000000, 'x')"));
+        database.transact(sql -> sql.update("UPDATE account SET owner = owner || 'y'"));
+        assertThat(client.query(Consistency.LINEARIZABLE, "SELECT owner FROM account"))
+                .extracting(row -> row.getString("owner"))
+                .hasSize(2)
+                .allMatch(("x".repeat(2_000_000) + "y")::equals);
     }
 }
