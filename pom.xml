@@ -646,8 +646,11 @@
       </build>
     </profile>
     <profile>
-      <!-- Adds the searches, the planted bugs, the tests that start processes, and the run with the oldest libraries. -->
+      <!-- Adds the searches, the planted bugs, the tests that start processes, the JDBC frameworks, and the run with the oldest libraries. -->
       <id>all</id>
+      <modules>
+        <module>integrations/sql-clients</module>
+      </modules>
       <properties>
         <oldest-libraries.phase>test</oldest-libraries.phase>
         <planted-bugs.phase>test</planted-bugs.phase>

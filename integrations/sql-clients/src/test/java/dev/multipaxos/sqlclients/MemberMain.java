@@ -1,0 +1,38 @@
+package dev.multipaxos.sqlclients;
+
+import dev.multipaxos.Membership;
+import dev.multipaxos.Timing;
+import dev.multipaxos.sql.SqlDatabase;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Runs a member. For each byte of its input, the process prints the leader's id. It exits when the input ends. */
+public final class MemberMain {
+
+    private MemberMain() {}
+
+    /** The arguments are the data directory, the member's id, and the addresses of all members. */
+    public static void main(String[] arguments) throws IOException {
+        List<String> addresses = List.of(arguments).subList(2, arguments.length);
+        try (SqlDatabase database = start(Path.of(arguments[0]), Integer.parseInt(arguments[1]), addresses)) {
+            while (System.in.read() >= 0) {
+                System.out.println(database.node().status().leader());
+            }
+        }
+    }
+
+    static SqlDatabase start(Path directory, int id, List<String> addresses) {
+        Membership members = Membership.of(IntStream.range(0, addresses.size())
+                .mapToObj(i -> (i + 1) + "=" + addresses.get(i))
+                .toArray(String[]::new));
+        // The tests allow conflicts only at a failover, so a busy machine must not cause elections.
+        Timing timing = Timing.defaults().withElectionTimeout(Duration.ofSeconds(1));
+        return SqlDatabase.builder(directory.resolve("member-" + id))
+                .member(id, members)
+                .node(node -> node.timing(timing))
+                .start();
+    }
+}

@@ -1,0 +1,2 @@
+DROP VIEW IF EXISTS album_summary;
+CREATE VIEW album_summary AS SELECT title || ': ' || photos AS summary FROM album ORDER BY id;
