@@ -1,6 +1,3 @@
-PRAGMA foreign_keys = OFF;
-SAVEPOINT rebuild;
-
 DROP TRIGGER count_photos;
 CREATE TABLE new_album (id INTEGER PRIMARY KEY AUTOINCREMENT, title TEXT NOT NULL, photos INTEGER NOT NULL DEFAULT 0);
 INSERT INTO new_album SELECT id, coalesce(title, 'Untitled'), photos FROM album;
@@ -11,6 +8,3 @@ CREATE TRIGGER count_photos AFTER INSERT ON photo
 BEGIN
     UPDATE album SET photos = photos + 1 WHERE id = NEW.album;
 END;
-
-RELEASE rebuild;
-PRAGMA foreign_keys = ON;

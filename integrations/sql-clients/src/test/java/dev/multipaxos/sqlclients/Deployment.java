@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;
 import org.springframework.context.support.GenericApplicationContext;
@@ -16,7 +15,7 @@ interface Deployment {
     void connect(GenericApplicationContext application);
 
     /** {@return a data source without a pool} The settings have the form of a URL's query. */
-    DataSource dataSource(String settings) throws SQLException;
+    DataSource dataSource(String settings);
 
     /** Waits until all members run and follow one leader. */
     void awaitHealthy();

@@ -24,6 +24,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ParameterizedClass
 @MethodSource("dev.multipaxos.sqlclients.Deployment#all")
 class FlywayIT {
+    /** SQLite rebuilds a referenced table only while foreign keys are off. */
+    static final String SETTINGS = "foreignKeys=false";
 
     private final Deployment deployment;
     private ConfigurableApplicationContext application;
@@ -75,11 +77,20 @@ class FlywayIT {
     }
 
     @Test
+    void rebuildWithForeignKeysIsRefusedAndKeepsTheReferencingRows() {
+        assertThatThrownBy(flywayWithForeignKeys().load()::migrate)
+                .isInstanceOf(FlywayException.class)
+                .hasStackTraceContaining("foreign_keys=OFF");
+
+        assertThat(jdbc.queryForList("SELECT album FROM photo", Integer.class)).containsExactly(1, 1, 2);
+    }
+
+    @Test
     void cleanDropsEverythingAndMigrationsRunAgain() {
-        Flyway flyway = flyway().cleanDisabled(false).load();
+        Flyway flyway = flyway().load();
         flyway.migrate();
 
-        flyway.clean();
+        flywayWithForeignKeys().cleanDisabled(false).load().clean();
 
         assertThat(schema()).isEmpty();
         flyway.migrate();
@@ -102,9 +113,11 @@ class FlywayIT {
     }
 
     private FluentConfiguration flyway() {
-        return Flyway.configure()
-                .dataSource(application.getBean(DataSource.class))
-                .locations("classpath:flyway");
+        return Flyway.configure().dataSource(deployment.dataSource(SETTINGS)).locations("classpath:flyway");
+    }
+
+    private FluentConfiguration flywayWithForeignKeys() {
+        return flyway().dataSource(application.getBean(DataSource.class));
     }
 
     /** A migration that runs an action in the middle of its transaction. Flyway reads the version from its name. */

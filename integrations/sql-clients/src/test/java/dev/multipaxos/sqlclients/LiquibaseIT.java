@@ -1,6 +1,7 @@
 package dev.multipaxos.sqlclients;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -55,7 +56,7 @@ class LiquibaseIT {
     @Test
     void updateContinuesOnTheNextLeader() throws SQLException, LiquibaseException {
         List<Change> interrupted = new ArrayList<>();
-        try (Liquibase liquibase = liquibase()) {
+        try (Liquibase liquibase = liquibase(SETTINGS)) {
             liquibase.setChangeExecListener(new AbstractChangeExecListener() {
                 @Override
                 public void ran(Change change, ChangeSet changeSet, DatabaseChangeLog changelog, Database database) {
@@ -74,7 +75,7 @@ class LiquibaseIT {
 
     @Test
     void rollbackRestoresTheColumnsAndUpdateRunsAgain() throws SQLException, LiquibaseException {
-        try (Liquibase liquibase = liquibase()) {
+        try (Liquibase liquibase = liquibase(SETTINGS)) {
             liquibase.update();
             liquibase.rollback("first-release", "");
         }
@@ -84,10 +85,20 @@ class LiquibaseIT {
         assertThat(jdbc.queryForList("SELECT name FROM pragma_index_list('part')", String.class))
                 .containsExactly("part_label");
 
-        try (Liquibase liquibase = liquibase()) {
+        try (Liquibase liquibase = liquibase(SETTINGS)) {
             liquibase.update();
         }
         assertUpdatedOnce(jdbc);
+    }
+
+    @Test
+    void rebuildWithForeignKeysIsRefusedAndKeepsTheReferencingRows() throws SQLException, LiquibaseException {
+        try (Liquibase liquibase = liquibase("")) {
+            assertThatThrownBy(liquibase::update).hasStackTraceContaining("legacy_alter_table=ON");
+        }
+
+        assertThat(jdbc.queryForList("SELECT part FROM delivery", Integer.class))
+                .containsExactly(2);
     }
 
     static void assertUpdatedOnce(JdbcTemplate jdbc) {
@@ -103,10 +114,10 @@ class LiquibaseIT {
                 .containsExactly("part");
     }
 
-    private Liquibase liquibase() throws SQLException, LiquibaseException {
+    private Liquibase liquibase(String settings) throws SQLException, LiquibaseException {
         return new Liquibase(
                 CHANGELOG,
                 new ClassLoaderResourceAccessor(),
-                new JdbcConnection(deployment.dataSource(SETTINGS).getConnection()));
+                new JdbcConnection(deployment.dataSource(settings).getConnection()));
     }
 }

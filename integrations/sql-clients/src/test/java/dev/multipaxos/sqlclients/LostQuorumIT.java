@@ -1,8 +1,9 @@
 package dev.multipaxos.sqlclients;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.zaxxer.hikari.SQLExceptionOverride;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -12,16 +13,43 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.TransactionSystemException;
 
 /** Tests what Spring and HikariCP do when a commit cannot reach a majority of members. */
 class LostQuorumIT {
     private final ProcessCluster cluster = ProcessCluster.SHARED;
 
+    /** Tells HikariCP that a connection remains usable after the cluster has failed to respond. */
+    public static final class KeepConnections implements SQLExceptionOverride {
+        @java.lang.Override
+        public Override adjudicate(SQLException e) {
+            return "08006".equals(e.getSQLState()) || "08007".equals(e.getSQLState())
+                    ? Override.DO_NOT_EVICT
+                    : Override.CONTINUE_EVICT;
+        }
+    }
+
     @Test
-    void commitReportsAnUnknownOutcomeAndThePoolRecovers() throws SQLException {
+    void defaultPoolClosesTheConnectionSoSpringReportsItsFailedRollback() throws SQLException {
+        assertThat(commitWithoutQuorum())
+                .isInstanceOf(TransactionSystemException.class)
+                .hasRootCauseMessage("Connection is closed");
+    }
+
+    @Test
+    void poolThatKeepsTheConnectionLetsSpringReportTheUnknownOutcome() throws SQLException {
+        assertThat(commitWithoutQuorum(
+                        "spring.datasource.hikari.exception-override-class-name=" + KeepConnections.class.getName()))
+                .isInstanceOf(DataAccessResourceFailureException.class)
+                .extracting(Workload::sqlState)
+                .isEqualTo("08007");
+    }
+
+    /** {@return the failure of the commit} This method also checks atomicity, and that the pool recovers. */
+    private Throwable commitWithoutQuorum(String... properties) throws SQLException {
         Applications.emptyDatabase(cluster);
-        try (ConfigurableApplicationContext application = Applications.start(
-                cluster, Applications.Jdbc.class, "spring.datasource.hikari.data-source-properties.timeout=4s")) {
+        try (ConfigurableApplicationContext application =
+                Applications.start(cluster, Applications.Jdbc.class, properties)) {
             JdbcTemplate jdbc = application.getBean(JdbcTemplate.class);
             PlatformTransactionManager transactions = new JdbcTransactionManager(jdbc.getDataSource());
             jdbc.execute("CREATE TABLE payment (name TEXT)");
@@ -29,15 +57,13 @@ class LostQuorumIT {
             jdbc.update("INSERT INTO payment VALUES ('first half')");
             jdbc.update("INSERT INTO payment VALUES ('second half')");
 
-            cluster.withoutQuorum(() -> assertThatThrownBy(() -> transactions.commit(open))
-                    .isInstanceOf(DataAccessResourceFailureException.class)
-                    .extracting(Workload::sqlState)
-                    .isEqualTo("08007"));
+            Throwable failure = cluster.withoutQuorum(() -> catchThrowable(() -> transactions.commit(open)));
 
             cluster.awaitHealthy();
             jdbc.update("INSERT INTO payment VALUES ('later')");
             assertThat(String.join(", ", jdbc.queryForList("SELECT name FROM payment", String.class)))
                     .isIn("later", "first half, second half, later");
+            return failure;
         }
     }
 }

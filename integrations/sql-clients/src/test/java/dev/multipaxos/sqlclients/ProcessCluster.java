@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.springframework.context.support.GenericApplicationContext;
@@ -67,13 +68,13 @@ final class ProcessCluster implements Deployment {
     }
 
     /** Kills the two followers, runs an action while the leader has no quorum, and restarts the followers. */
-    void withoutQuorum(Runnable action) {
+    <T> T withoutQuorum(Supplier<T> action) {
         MemberProcess leader = awaitLeader();
         List<MemberProcess> followers =
                 members.stream().filter(member -> !member.equals(leader)).toList();
         followers.forEach(MemberProcess::kill);
         try {
-            action.run();
+            return action.get();
         } finally {
             followers.forEach(MemberProcess::start);
         }

@@ -29,7 +29,12 @@ class StartupMigrationsIT {
 
     @Test
     void flywayMigratesOnceWhenThreeApplicationsStartTogether() {
-        Runnable start = () -> Applications.start(cluster, WithFlyway.class, "spring.flyway.locations=classpath:flyway")
+        Runnable start = () -> Applications.start(
+                        cluster,
+                        WithFlyway.class,
+                        "spring.flyway.locations=classpath:flyway",
+                        "spring.flyway.url=${spring.datasource.url}?" + FlywayIT.SETTINGS,
+                        "spring.flyway.driver-class-name=dev.multipaxos.sql.SqlDriver")
                 .close();
 
         CompletableFuture.allOf(Stream.generate(
