@@ -59,13 +59,13 @@ class LimitsTest {
     }
 
     static Stream<Arguments> largeResults() {
-        int half = SqlLimits.VALUE_BYTES / 2;
+        int columns = (int) (HEAP_BYTES / 8 / 4_000_000) + 2;
         return Stream.of(
                 arguments("SELECT zeroblob(" + (HEAP_BYTES / 16 + 1) + ")", "a value or row is larger than"),
                 arguments(
-                        "SELECT b" + ", b".repeat(100) + " FROM (SELECT zeroblob(" + half + ") AS b)",
+                        "SELECT b" + ", b".repeat(columns) + " FROM (SELECT zeroblob(4000000) AS b)",
                         "a quarter of this member's heap"),
-                arguments(NUMBERS + "SELECT i, i, i FROM n", "a quarter of this member's heap"),
+                arguments(NUMBERS + "SELECT i" + ", NULL".repeat(20) + " FROM n", "a quarter of this member's heap"),
                 arguments(NUMBERS + "SELECT zeroblob(100000) FROM n", "at a time"));
     }
 
