@@ -235,6 +235,41 @@ class WriteLockTest {
     }
 
     @Test
+    void a_commit_that_violates_a_deferred_key_releases_the_lock_and_can_be_repaired() {
+        try (SqlDatabase database = start(UnaryOperator.identity());
+                Session session = transaction(database);
+                Session other = database.sessions().open()) {
+            database.migrate("2", "CREATE TABLE child(n REFERENCES t(n) DEFERRABLE INITIALLY DEFERRED)");
+            run(session, "INSERT INTO child VALUES(1)");
+            assertFails(Failure.Kind.CONSTRAINT, "FOREIGN KEY", session::commit);
+            run(other, "INSERT INTO t VALUES(7)");
+            run(session, "INSERT INTO t VALUES(1)");
+            session.commit();
+            assertThat(run(other, "SELECT * FROM child").getRowsCount()).isEqualTo(1);
+
+            run(session, "INSERT INTO child VALUES(2)");
+            assertFails(Failure.Kind.CONSTRAINT, "FOREIGN KEY", () -> session.setAutoCommit(true));
+            assertThat(session.isInTransaction()).isFalse();
+        }
+    }
+
+    @Test
+    void the_foreign_keys_pragma_has_no_effect_anywhere_in_a_transaction() {
+        try (SqlDatabase database = start(UnaryOperator.identity());
+                Session session = transaction(database)) {
+            run(session, "PRAGMA foreign_keys = OFF");
+            run(session, "DELETE FROM t");
+            run(session, "PRAGMA foreign_keys = ON");
+            session.setAutoCommit(true);
+            assertThat(run(session, "PRAGMA foreign_keys")
+                            .getRows(0)
+                            .getCells(0)
+                            .getInteger())
+                    .isEqualTo(1);
+        }
+    }
+
+    @Test
     void a_nested_transaction_is_refused_instead_of_waiting_for_itself() {
         try (SqlDatabase database = start(UnaryOperator.identity())) {
             assertThatThrownBy(() -> database.transact(outer -> database.transact(inner -> 0)))

@@ -39,6 +39,11 @@ final class LeaderTransaction {
         this.retryTimeout = retryTimeout;
     }
 
+    /** {@return a new transaction that begins with a replay of this one, whose commit has failed} */
+    LeaderTransaction reopened(Sessions.Caller caller) {
+        return new LeaderTransaction(caller, first.toBuilder(), history, retryTimeout);
+    }
+
     /** {@return whether the transaction has neither ended nor been rolled back} */
     boolean isOpen() {
         return open;

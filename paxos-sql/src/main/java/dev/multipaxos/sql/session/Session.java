@@ -78,10 +78,15 @@ public final class Session implements AutoCloseable {
     public void setAutoCommit(boolean on) {
         boolean commits = on && !autoCommit;
         autoCommit = on;
-        if (commits && transaction != null && transaction.failure != null) {
-            rollback(); // The failure has been reported, and pools switch auto-commit on when they reset a connection.
-        } else if (commits) {
-            commit();
+        if (commits) {
+            try {
+                // A failure has been reported already, and pools switch auto-commit on when they reset a connection.
+                if (transaction != null && transaction.failure == null) {
+                    commit();
+                }
+            } finally {
+                rollback();
+            }
         }
     }
 
@@ -369,7 +374,8 @@ public final class Session implements AutoCloseable {
         boolean sets = !pragma.value().isEmpty();
         boolean isForeignKeys = pragma.name().equals(Pragmas.FOREIGN_KEYS);
         boolean inUse = transaction != null && transaction.used;
-        boolean defers = pragma.name().equals(Pragmas.DEFER_FOREIGN_KEYS) && (transaction != null || !autoCommit);
+        boolean inTransaction = transaction != null || !autoCommit;
+        boolean defers = pragma.name().equals(Pragmas.DEFER_FOREIGN_KEYS) && inTransaction;
         Result result = Result.getDefaultInstance();
         if (!readOnly && !isForeignKeys && (inUse || defers)) {
             result = onLeader(List.of(statement)).get(0);
@@ -381,7 +387,7 @@ public final class Session implements AutoCloseable {
                     .addRows(Row.newBuilder().addCells(Cells.of(Pragmas.isOn(settings, pragma.name()) ? 1 : 0)))
                     .build();
         }
-        if (sets && !(isForeignKeys && inUse)) { // SQLite, too, ignores foreign_keys inside a transaction.
+        if (sets && !(isForeignKeys && inTransaction)) { // SQLite, too, ignores foreign_keys inside a transaction.
             settings = Pragmas.changed(settings, pragma);
         }
         return result;
@@ -429,13 +435,27 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /** Commits the transaction, if there is one. The transaction is over afterwards, even if this method throws. */
+    /**
+     * Commits the transaction, if there is one. As in SQLite, the transaction stays open if a deferred foreign key is
+     * violated. After any other failure it is over.
+     */
     public void commit() {
         Transaction ending = end();
         if (ending != null && ending.failure != null) {
             throw cannotContinue(ending.failure);
-        } else if (ending != null && ending.onLeader != null) {
+        } else if (ending == null || ending.onLeader == null) {
+            return;
+        }
+        try {
             ending.onLeader.step(List.of(), Write.End.COMMIT);
+        } catch (SqlFailure e) {
+            if (e.kind() != Failure.Kind.CONSTRAINT) {
+                throw e;
+            }
+            // The leader has released the lock. The next statement replays the transaction under a new number.
+            ending.onLeader = ending.onLeader.reopened(caller);
+            transaction = ending;
+            throw new SqlFailure(e.failure().toBuilder().setRolledBack(false).build(), List.of());
         }
     }
 
