@@ -5,35 +5,81 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.Membership;
 import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.testkit.MemoryStorage;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
-/** Three members in one process, with logs in memory. */
+/** Three members in one process, with logs in memory. Any thread may call {@link #member}. */
 final class Trio implements AutoCloseable {
-    private static final Membership MEMBERS = Membership.of("1=local:1", "2=local:2", "3=local:3");
+    private static final List<String> LOCAL = List.of("local:1", "local:2", "local:3");
     private static final Duration LONG = Duration.ofSeconds(30);
 
     private final LocalNetwork network = new LocalNetwork(1);
     private final List<MemoryStorage> logs = new ArrayList<>();
-    private final List<SqlDatabase> members = new ArrayList<>();
+    private final List<SqlDatabase> members = new CopyOnWriteArrayList<>();
     private final Path directory;
+    private final List<String> addresses;
+    private final Consumer<SqlDatabase.Builder> settings;
 
     Trio(Path directory) {
+        this(directory, member -> {});
+    }
+
+    /** Starts a cluster whose members get the given settings at every start. */
+    Trio(Path directory, Consumer<SqlDatabase.Builder> settings) {
+        this(directory, LOCAL, settings);
+    }
+
+    private Trio(Path directory, List<String> addresses, Consumer<SqlDatabase.Builder> settings) {
         this.directory = directory;
+        this.addresses = addresses;
+        this.settings = settings;
         for (int id = 1; id <= 3; id++) {
             logs.add(new MemoryStorage());
             members.add(start(id));
         }
     }
 
+    /** Starts a cluster that clients can reach at its {@link #addresses}. It does not use the {@link #network}. */
+    static Trio overTcp(Path directory, Consumer<SqlDatabase.Builder> settings) {
+        // The ports are below the ephemeral range, so no outgoing connection takes one while its member is stopped.
+        List<String> addresses = new SplittableRandom()
+                .ints(1_000, 10_000, 12_000)
+                .distinct()
+                .filter(Trio::isFree)
+                .limit(3)
+                .mapToObj(port -> "127.0.0.1:" + port)
+                .toList();
+        return new Trio(directory, addresses, settings);
+    }
+
+    private static boolean isFree(int port) {
+        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return socket.isBound();
+        } catch (IOException taken) {
+            return false;
+        }
+    }
+
     private SqlDatabase start(int id) {
-        return SqlDatabase.builder(directory(id))
-                .member(id, MEMBERS)
-                .node(node -> node.storage(logs.get(id - 1)).transport(network.transport(id)))
-                .start();
+        SqlDatabase.Builder member = SqlDatabase.builder(directory(id))
+                .member(id, Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2)))
+                .node(node -> node.storage(logs.get(id - 1)));
+        if (addresses.equals(LOCAL)) {
+            member.node(node -> node.transport(network.transport(id)));
+        }
+        settings.accept(member);
+        return member.start();
     }
 
     Path directory(int id) {
@@ -44,24 +90,59 @@ final class Trio implements AutoCloseable {
         return members.get(id - 1);
     }
 
+    LocalNetwork network() {
+        return network;
+    }
+
+    String[] addresses() {
+        return addresses.toArray(String[]::new);
+    }
+
     /**
      * Waits until bootstrap is complete on all members. If an initial member stops before bootstrap is complete, the
      * other members wait for that member, even if commands have already been applied.
      */
     void awaitBootstrap() {
-        long begunNanos = System.nanoTime();
         for (SqlDatabase member : members) {
-            while (!member.node().status().membership().awaitedFounders().isEmpty()) {
-                assertThat(System.nanoTime() - begunNanos)
-                        .as("time spent waiting for bootstrap")
-                        .isLessThan(LONG.toNanos());
-                LockSupport.parkNanos(1_000_000);
-            }
+            await(
+                    "bootstrap",
+                    () -> member.node().status().membership().awaitedFounders().isEmpty());
+        }
+    }
+
+    /** Waits until a member considers itself the leader, and returns its id. */
+    int awaitLeader() {
+        AtomicInteger id = new AtomicInteger();
+        await(
+                "a leader",
+                () -> member(id.updateAndGet(last -> last % 3 + 1))
+                        .node()
+                        .status()
+                        .isLeader());
+        return id.get();
+    }
+
+    static void await(String what, BooleanSupplier condition) {
+        long begunNanos = System.nanoTime();
+        while (!condition.getAsBoolean()) {
+            assertThat(System.nanoTime() - begunNanos)
+                    .as("time spent waiting for %s", what)
+                    .isLessThan(LONG.toNanos());
+            LockSupport.parkNanos(1_000_000);
         }
     }
 
     void stop(int id) {
         member(id).close();
+    }
+
+    /** Stops a member without notice to the others. Its log loses everything that was not synced. */
+    void crash(int id) {
+        List<Integer> others = List.of(id % 3 + 1, (id + 1) % 3 + 1);
+        others.forEach(other -> network.cut(id, other));
+        logs.set(id - 1, logs.get(id - 1).crash());
+        stop(id);
+        others.forEach(other -> network.mend(id, other));
     }
 
     void restart(int id) {
