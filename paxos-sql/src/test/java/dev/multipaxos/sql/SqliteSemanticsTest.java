@@ -2,18 +2,12 @@ package dev.multipaxos.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.Consistency;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.SqlText;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -31,12 +25,12 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class SqliteSemanticsTest {
     private static Trio trio;
-    private static Connection plain;
+    private static ReferenceDatabase plain;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws SQLException {
         trio = new Trio(directory);
-        plain = DriverManager.getConnection("jdbc:sqlite::memory:?foreign_keys=on");
+        plain = new ReferenceDatabase();
     }
 
     @AfterAll
@@ -72,6 +66,31 @@ class SqliteSemanticsTest {
                         INSERT INTO r VALUES(1, 'a', 'P', 1), (2, 'b', 'Q', 2), (3, 'c', NULL, 'x'), (4, 'd', 'R', 4);
                         REPLACE INTO r VALUES(9, 'A', 'q', NULL), (9, 'z', 'z', 9);
                         BEGIN; UPDATE OR REPLACE r SET u = 'D' WHERE id = 9; DELETE FROM r WHERE id = 9; COMMIT"""),
+                Named.of("REPLACE deletes rows that the values in a BEFORE trigger do not conflict with", """
+                        CREATE TABLE by_id(id INTEGER PRIMARY KEY, parity AS (id % 2) UNIQUE);
+                        INSERT INTO by_id VALUES(1), (2);
+                        BEGIN; REPLACE INTO by_id VALUES(NULL); DELETE FROM by_id WHERE id = 3; COMMIT;
+                        CREATE TABLE by_affinity(id INTEGER PRIMARY KEY, n INTEGER);
+                        CREATE UNIQUE INDEX one_large ON by_affinity(n > '2');
+                        INSERT INTO by_affinity VALUES(1, 5);
+                        REPLACE INTO by_affinity VALUES(2, 6), (2, 0);
+                        REPLACE INTO by_affinity VALUES(3, 1), ('not a rowid', 1)"""),
+                Named.of("RAISE(FAIL) in a foreign key action keeps the deletion of the parent", """
+                        CREATE TABLE parent(id INTEGER PRIMARY KEY);
+                        CREATE TABLE child(id REFERENCES parent ON DELETE CASCADE);
+                        CREATE TRIGGER stop AFTER DELETE ON child BEGIN SELECT RAISE(FAIL, 'stop'); END;
+                        INSERT INTO parent VALUES(1), (2), (3); INSERT INTO child VALUES(1), (2);
+                        REPLACE INTO parent VALUES(1);
+                        DROP TABLE parent"""),
+                Named.of("changes() in a trigger counts the trigger's own statements", """
+                        CREATE TABLE visit(page);
+                        CREATE TABLE hits(page, n);
+                        CREATE TRIGGER count_visit AFTER INSERT ON visit BEGIN
+                          UPDATE hits SET n = n + 1 WHERE page = new.page;
+                          INSERT INTO hits SELECT new.page, 1 WHERE changes() = 0;
+                        END;
+                        INSERT INTO visit VALUES('a'), ('a'), ('b');
+                        INSERT INTO visit VALUES(changes())"""),
                 Named.of("keys with collations, and text that is not UTF-8", """
                         CREATE TABLE k(name TEXT, v, PRIMARY KEY(name COLLATE NOCASE DESC)) WITHOUT ROWID;
                         INSERT INTO k VALUES('a', 1), (CAST(x'4dfc' AS TEXT), CAST(x'ff00fe' AS TEXT)), ('', x'');
@@ -166,54 +185,12 @@ class SqliteSemanticsTest {
                 }
                 assertThat(failure.isEmpty())
                         .as("%s: %s", statement.shown(), failure)
-                        .isEqualTo(succeeds(statement));
+                        .isEqualTo(plain.succeeds(statement.text()));
             }
         }
-        List<String> expected = contents(plain);
+        List<String> expected = plain.contents();
         for (int id = 1; id <= 3; id++) {
-            assertThat(trio.member(id).read(Consistency.LINEARIZABLE, SqliteSemanticsTest::contents))
-                    .isEqualTo(expected);
+            assertThat(ReferenceDatabase.contents(trio.member(id))).isEqualTo(expected);
         }
-    }
-
-    private static boolean succeeds(SqlText statement) {
-        try (PreparedStatement prepared = plain.prepareStatement(statement.text())) {
-            prepared.execute();
-            return true;
-        } catch (SQLException e) {
-            return false;
-        }
-    }
-
-    private static List<String> contents(Connection connection) throws SQLException {
-        String own = " FROM sqlite_schema WHERE tbl_name NOT GLOB 'paxos_*'";
-        List<String> all =
-                rows(connection, "SELECT type || ' ' || name || ': ' || ifnull(sql, '')" + own + " ORDER BY name");
-        all.addAll(rows(connection, "PRAGMA user_version"));
-        all.addAll(rows(connection, "PRAGMA integrity_check"));
-        for (String table : rows(connection, "SELECT name" + own + " AND type = 'table' ORDER BY name")) {
-            String values = rows(connection, "SELECT name FROM pragma_table_xinfo('" + table + "') LIMIT 20").stream()
-                    .map(column -> "typeof(%1$s) || hex(%1$s)".formatted(SqlText.quoted(column)))
-                    .collect(Collectors.joining(" || ' ' || "));
-            boolean hasRowid =
-                    rows(connection, "PRAGMA index_xinfo('" + table + "')").isEmpty();
-            all.add(table
-                    + rows(
-                            connection,
-                            "SELECT " + (hasRowid ? "_rowid_ || ' ' || " : "") + values + " FROM " + table
-                                    + " ORDER BY 1"));
-        }
-        return all;
-    }
-
-    private static List<String> rows(Connection connection, String sql) throws SQLException {
-        List<String> rows = new ArrayList<>();
-        try (PreparedStatement query = connection.prepareStatement(sql);
-                ResultSet found = query.execute() ? query.getResultSet() : null) {
-            while (found != null && found.next()) {
-                rows.add(found.getString(1));
-            }
-        }
-        return rows;
     }
 }

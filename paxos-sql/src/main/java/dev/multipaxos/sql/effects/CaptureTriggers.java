@@ -13,11 +13,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the temporary triggers that report the keys of a table's changed rows. Reporting a key too many is harmless,
  * because the row's final image is read afterwards. Keys are therefore reported before the change wherever they are
  * known, so that no RAISE in another trigger can skip the report. SQLite runs temporary triggers before all others.
+ *
+ * <p>REPLACE deletes rows without running triggers, so a BEFORE trigger looks for the rows that conflict with the new one.
+ * That search can miss a row if a unique index has an expression or a generated column: the trigger does not know an
+ * automatic rowid, and its values have no affinity. For such a table, each version of a row is also copied to a temporary
+ * table. Applying those versions deletes the same rows again.
  */
 final class CaptureTriggers {
     /** The function that takes a table id and a rowid. */
@@ -43,15 +49,33 @@ final class CaptureTriggers {
         return new CaptureTriggers(statements, shape, id).all();
     }
 
+    /** {@return the name of the temporary table for the versions of rows; null if the table needs none} */
+    static @Nullable String versionsTable(StatementCache statements, TableShape shape, int id) throws SQLException {
+        Cell computed = statements.value(
+                "SELECT 1 FROM pragma_index_list(?1, 'main') list, pragma_index_xinfo(list.name, 'main') part"
+                        + " WHERE list.\"unique\" AND part.key AND (part.cid = -2"
+                        + " OR part.cid IN (SELECT cid FROM pragma_table_xinfo(?1, 'main') WHERE hidden))",
+                Cells.of(shape.name()));
+        return computed.hasInteger() ? ParsedStatement.RESERVED + id + "_versions" : null;
+    }
+
+    /** {@return a query that reports all rows of a table} */
+    static String markAll(StatementCache statements, TableShape shape, int id) {
+        return new CaptureTriggers(statements, shape, id).mark("") + " FROM " + shape.qualified();
+    }
+
     private Map<String, String> all() throws SQLException {
         String replaced = markReplacedRows();
         String markOld = mark("old.") + ";";
         String markNew = mark("new.") + ";";
         Map<String, String> triggers = new LinkedHashMap<>();
-        if (!replaced.isEmpty()) {
-            add(triggers, "BEFORE INSERT", replaced);
-        }
-        add(triggers, "AFTER INSERT", markNew);
+        String versions = versionsTable(statements, shape, id);
+        String copyNew = versions == null
+                ? ""
+                : "INSERT INTO " + versions + " VALUES(new." + String.join(",new.", shape.columns()) + ");";
+        // A foreign key action can stop the statement after REPLACE has deleted the row with the same key.
+        add(triggers, "BEFORE INSERT", markSameRowid() + replaced);
+        add(triggers, "AFTER INSERT", markNew + copyNew);
         add(triggers, "BEFORE DELETE", markOld);
         if (shape.hasRowid()) {
             String rowid = shape.key().get(0);
@@ -59,9 +83,12 @@ final class CaptureTriggers {
                     triggers,
                     "BEFORE UPDATE",
                     markOld + mark("new.") + " WHERE new." + rowid + " IS NOT old." + rowid + ";" + replaced);
+            if (versions != null) {
+                add(triggers, "AFTER UPDATE", copyNew);
+            }
         } else {
             add(triggers, "BEFORE UPDATE", markOld + markNew + replaced);
-            add(triggers, "AFTER UPDATE", markNew); // REPLACE may have substituted a default for NULL.
+            add(triggers, "AFTER UPDATE", markNew + copyNew); // REPLACE may have substituted a default for NULL.
         }
         return triggers;
     }
@@ -87,6 +114,13 @@ final class CaptureTriggers {
         return "SELECT " + String.join(",", calls);
     }
 
+    private String markSameRowid() {
+        String rowid = shape.key().get(0);
+        return shape.hasRowid()
+                ? mark("") + " FROM " + shape.qualified() + " AS paxos_row WHERE " + rowid + "=new." + rowid + ";"
+                : "";
+    }
+
     /**
      * {@return statements that report the rows which conflict with the new row in a unique index} REPLACE deletes those
      * rows without running delete triggers.
@@ -96,9 +130,7 @@ final class CaptureTriggers {
         String from = " FROM " + shape.qualified() + (shape.name().equalsIgnoreCase("new") ? " AS paxos_row" : "");
         StringBuilder body = new StringBuilder();
         for (Row index : statements.rows(
-                "SELECT name FROM pragma_index_list(?, 'main') WHERE \"unique\" AND (origin <> 'pk' OR ?)",
-                Cells.of(shape.name()),
-                Cells.of(shape.hasRowid() ? 1 : 0))) {
+                "SELECT name FROM pragma_index_list(?, 'main') WHERE \"unique\"", Cells.of(shape.name()))) {
             body.append(mark(""))
                     .append(from)
                     .append(" WHERE ")

@@ -34,6 +34,7 @@ final class Catalog {
     private final List<Entry> entries = new ArrayList<>();
     private final boolean hasSequences;
     private final boolean hasDeferredKeys;
+    private final boolean countsChanges;
     private @Nullable Boolean isVolatile;
 
     Catalog(StatementCache statements) throws SQLException {
@@ -47,6 +48,7 @@ final class Catalog {
                     text(row.getCells(3)),
                     sql.equals(Cells.NULL) ? null : text(sql)));
         }
+        countsChanges = entries.stream().anyMatch(entry -> entry.sql() != null && countsChanges(entry.sql()));
         hasSequences = hasTable("sqlite_sequence");
         hasDeferredKeys = entries.stream()
                 .anyMatch(entry ->
@@ -68,6 +70,23 @@ final class Catalog {
 
     boolean hasSequences() {
         return hasSequences;
+    }
+
+    /** {@return whether a default, trigger or view may call changes()} */
+    boolean countsChanges() {
+        return countsChanges;
+    }
+
+    static boolean countsChanges(String sql) {
+        return SqlText.folded(sql).contains("changes");
+    }
+
+    /** {@return whether a trigger or constraint can stop a statement without undoing it} */
+    boolean hasFailClause() {
+        return entries.stream()
+                .flatMap(entry -> SqlText.statements(Objects.requireNonNullElse(entry.sql(), "")).stream())
+                .flatMap(text -> text.tokens().stream())
+                .anyMatch(token -> token.is("FAIL"));
     }
 
     /** {@return whether a foreign key may be deferred} */

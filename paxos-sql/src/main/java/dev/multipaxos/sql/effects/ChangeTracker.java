@@ -6,6 +6,7 @@ import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Effect;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.Prepared;
 import dev.multipaxos.sql.sqlite.StatementCache;
 import dev.multipaxos.sql.text.SqlText;
 import java.sql.SQLException;
@@ -18,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.sqlite.Function;
 import org.sqlite.core.Codes;
 
@@ -39,12 +41,14 @@ final class ChangeTracker {
         final TableShape shape;
         final Map<String, String> triggers;
         final boolean isSequenced;
+        final @Nullable String versions; // see CaptureTriggers
         long[] rowids = new long[0];
         int rowidCount;
         Set<ByteString> keys = Set.of();
         boolean isChanged;
 
-        Tracked(TableShape shape, Map<String, String> triggers, boolean isSequenced) {
+        Tracked(TableShape shape, Map<String, String> triggers, boolean isSequenced, @Nullable String versions) {
+            this.versions = versions;
             this.shape = shape;
             this.triggers = triggers;
             this.isSequenced = isSequenced;
@@ -121,6 +125,10 @@ final class ChangeTracker {
         Map<String, String> missing = new LinkedHashMap<>();
         for (Tracked table : tables(catalog)) {
             missing.putAll(table.triggers);
+            if (table.versions != null) {
+                statements.runOnce("CREATE TEMP TABLE IF NOT EXISTS " + table.versions + "("
+                        + String.join(",", table.shape.columns()) + ")");
+            }
         }
         for (Row row : statements.rows("SELECT name FROM temp.sqlite_schema WHERE type = 'trigger'")) {
             if (missing.remove(row.getCells(0).getText()) == null) {
@@ -163,7 +171,8 @@ final class ChangeTracker {
                     table = new Tracked(
                             shape,
                             CaptureTriggers.of(statements, shape, byId.size()),
-                            SqlText.folded(definition).contains("autoincrement"));
+                            SqlText.folded(definition).contains("autoincrement"),
+                            CaptureTriggers.versionsTable(statements, shape, byId.size()));
                     byId.add(table);
                     byDefinition.put(definition, table);
                 }
@@ -173,11 +182,37 @@ final class ChangeTracker {
         return tables;
     }
 
+    /** Treats all rows of a table as changed. */
+    void markAll(Catalog catalog, String name) throws SQLException {
+        for (Tracked table : tables(catalog)) {
+            if (SqlText.folded(table.shape.name()).equals(name)) {
+                String marks = CaptureTriggers.markAll(statements, table.shape, byId.indexOf(table));
+                forEachRow(marks, row -> {});
+            }
+        }
+    }
+
+    private interface RowAction {
+        void accept(Row row) throws SQLException;
+    }
+
+    private void forEachRow(String query, RowAction action) throws SQLException {
+        Prepared rows = statements.get(query);
+        try {
+            for (boolean more = rows.start(List.of()); more; more = rows.next()) {
+                action.accept(rows.row());
+            }
+        } finally {
+            rows.reset();
+        }
+    }
+
     /** Forgets the keys of a table that has been dropped, and returns the names of the other changed tables. */
-    List<String> dropped(String name) {
+    List<String> dropped(String name) throws SQLException {
         for (Iterator<Tracked> tables = changed.iterator(); tables.hasNext(); ) {
             Tracked table = tables.next();
             if (SqlText.folded(table.shape.name()).equals(name)) {
+                clearVersions(table);
                 clear(table);
                 tables.remove();
             }
@@ -195,6 +230,7 @@ final class ChangeTracker {
         for (Tracked table : changed) {
             sequenced |= table.isSequenced;
             log.append(Effect.newBuilder().setTable(table.shape.name()).build());
+            appendEarlierVersions(table, log);
             Arrays.sort(table.rowids, 0, table.rowidCount);
             for (int i = 0; i < table.rowidCount; i++) {
                 if (i == 0 || table.rowids[i] != table.rowids[i - 1]) {
@@ -207,6 +243,24 @@ final class ChangeTracker {
         }
         clear();
         return sequenced;
+    }
+
+    private void appendEarlierVersions(Tracked table, EffectLog log) throws SQLException {
+        if (table.versions != null) {
+            forEachRow("SELECT * FROM temp." + table.versions, version -> {
+                List<Cell> key = table.shape.keyOf(version);
+                if (!version.equals(statements.get(table.shape.select(key)).first(key))) {
+                    log.append(Effect.newBuilder().setPut(version).build());
+                }
+            });
+            clearVersions(table);
+        }
+    }
+
+    private void clearVersions(Tracked table) throws SQLException {
+        if (table.versions != null) {
+            statements.run("DELETE FROM temp." + table.versions);
+        }
     }
 
     private static List<Cell> decoded(ByteString key) {

@@ -63,6 +63,15 @@ final class CommitGuard implements AutoCloseable {
         guarded.run("REPLACE INTO paxos_guard.paxos_guard(rowid, one) VALUES(?, 1)", Cells.of(rowid));
     }
 
+    /** Sets the value of changes() on the guarded connection, by changing that many rows. */
+    void setChanges(long count, long lastRowid) throws SQLException {
+        guarded.run(
+                "WITH RECURSIVE endless(one) AS (SELECT 1 UNION ALL SELECT 1 FROM endless)"
+                        + " REPLACE INTO paxos_guard.paxos_guard(rowid, one) SELECT ?, one FROM endless LIMIT ?",
+                Cells.of(lastRowid),
+                Cells.of(Math.max(0, count)));
+    }
+
     @Override
     public void close() throws SQLException {
         blocker.close();

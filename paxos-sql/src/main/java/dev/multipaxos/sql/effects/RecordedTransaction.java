@@ -34,9 +34,6 @@ public final class RecordedTransaction {
     /** A savepoint of the application, with the size of the effects at its start. */
     private record Savepoint(String name, long position) {}
 
-    /** A DROP TABLE whose foreign key actions have changed a child table. */
-    private record Cascade(String parent, String child, long position) {}
-
     private final Workspace workspace;
     private final StatementCache statements;
     private final ChangeTracker tracker;
@@ -44,7 +41,7 @@ public final class RecordedTransaction {
     private final long start;
     private final @Nullable Migrate migration;
     private final List<Savepoint> savepoints = new ArrayList<>();
-    private final List<Cascade> cascades = new ArrayList<>();
+    private final DropCascades cascades = new DropCascades();
     private boolean wrote;
     private boolean defersKeys;
     private boolean altered;
@@ -148,6 +145,9 @@ public final class RecordedTransaction {
                 return head;
             }
             result = head.toBuilder();
+            if (!kind.changesSchema()) {
+                workspace.restoreChanges(parsed);
+            }
             started = true;
             for (boolean more = prepared.start(statement.getArgumentsList()); more; more = prepared.next()) {
                 if (!statement.getDiscardRows()) {
@@ -168,13 +168,15 @@ public final class RecordedTransaction {
             if (!keep) {
                 statements.forget(parsed.text());
             }
+            if (started && (kind.changesRows() || kind == Kind.DROP_TABLE)) {
+                workspace.setChanges(statements.database().changes());
+            }
             if (kind == Kind.INSERT && started) {
                 workspace.readLastRowid();
             }
         }
         if (kind.changesRows()) {
             long changed = statements.database().changes();
-            workspace.setChanges(changed);
             result.setChanged(statement.getQuery() && !statement.getAnyResult() ? 0 : changed);
         }
         if (kind == Kind.INSERT && statement.getAnyResult()) {
@@ -242,7 +244,7 @@ public final class RecordedTransaction {
     private void discardFrom(long position) throws SQLException {
         log.truncate(position);
         tracker.clear();
-        cascades.removeIf(cascade -> cascade.position() >= position);
+        cascades.discardFrom(position);
         if (workspace.isSchemaChanged()) {
             workspace.invalidateSchema();
         }
@@ -252,9 +254,13 @@ public final class RecordedTransaction {
             Statement statement, ParsedStatement parsed, ResultBudget rows, BooleanSupplier interrupted)
             throws SQLException {
         flush();
+        workspace.restoreChanges(parsed); // This reads the catalog, so it must precede the invalidation.
         Catalog before = workspace.catalog();
         if (parsed.kind() == Kind.DROP_TABLE && !workspace.settings().getForeignKeysOff()) {
             workspace.track(); // Dropping a table runs the foreign key actions of its children.
+            if (before.hasFailClause()) { // The table may remain, without the rows that were deleted until then.
+                tracker.markAll(before, parsed.name());
+            }
         } else if (parsed.kind() == Kind.ALTER || parsed.kind() == Kind.DROP_COLUMN) {
             tracker.uninstall(parsed.name());
             altered = true;
@@ -270,7 +276,7 @@ public final class RecordedTransaction {
             throw failure(e, statement).rolledBack();
         }
         if (parsed.kind() == Kind.DROP_TABLE) {
-            tracker.dropped(parsed.name()).forEach(child -> cascades.add(new Cascade(parsed.name(), child, position)));
+            cascades.dropped(parsed.name(), tracker.dropped(parsed.name()), workspace.catalog(), position);
             flush();
         }
         return result;
@@ -305,18 +311,8 @@ public final class RecordedTransaction {
                 throw SqlFailure.of(e, "COMMIT").rolledBack();
             }
         }
-        for (Cascade cascade : cascades) { // A table rebuild with foreign keys on would silently lose the child rows.
-            Catalog catalog = workspace.catalog();
-            if (catalog.hasTable(cascade.child())
-                    && (migration != null || altered || catalog.hasTable(cascade.parent()))) {
-                throw SqlFailure.refused("DROP TABLE " + cascade.parent() + " would delete or change the rows of "
-                                + cascade.child()
-                                + " through a foreign key with an ON DELETE action. To rebuild the table,"
-                                + " run PRAGMA foreign_keys=OFF before the transaction or at the start of the migration, and"
-                                + " also PRAGMA legacy_alter_table=ON if the old table is renamed first. To discard the rows, delete them from "
-                                + cascade.parent() + " first")
-                        .rolledBack();
-            }
+        if (!cascades.isEmpty()) {
+            cascades.check(workspace.catalog(), migration != null || altered);
         }
         flush();
         if (migration != null) {

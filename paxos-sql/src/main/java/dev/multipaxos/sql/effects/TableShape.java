@@ -98,6 +98,15 @@ final class TableShape {
         return "main." + SqlText.quoted(name);
     }
 
+    /** {@return the quoted names of the values of a row image} */
+    List<String> columns() {
+        return columns;
+    }
+
+    List<Cell> keyOf(Row image) {
+        return key.stream().map(name -> image.getCells(columns.indexOf(name))).toList();
+    }
+
     List<String> key() {
         return key;
     }

@@ -10,6 +10,7 @@ import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.SqlFunctions;
 import dev.multipaxos.sql.sqlite.SqlLimits;
 import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.ParsedStatement;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -48,7 +49,6 @@ public final class Workspace implements AutoCloseable {
             statements = new StatementCache(connection);
             tracker = new ChangeTracker(statements);
             SqlFunctions.addNewId(connection);
-            SqlFunctions.add(connection, "changes", () -> changes);
             ((SQLiteConnection) connection).setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, SqlLimits.VALUE_BYTES);
             ProgressHandler.setHandler(connection, INSTRUCTIONS, new ProgressHandler() {
                 @Override
@@ -157,6 +157,19 @@ public final class Workspace implements AutoCloseable {
 
     void setChanges(long count) {
         changes = count;
+    }
+
+    /**
+     * Gives changes() the caller's value, if the statement may use it. The function cannot simply be replaced, because
+     * inside a trigger it counts the trigger's own statements.
+     */
+    void restoreChanges(ParsedStatement statement) throws SQLException {
+        if ((statement.kind() == ParsedStatement.Kind.DROP_TABLE // This sets the value only in some cases.
+                        || catalog().countsChanges()
+                        || Catalog.countsChanges(statement.text()))
+                && statements.database().changes() != changes) {
+            guard.setChanges(changes, lastRowid);
+        }
     }
 
     void setLastRowid(long rowid) throws SQLException {
