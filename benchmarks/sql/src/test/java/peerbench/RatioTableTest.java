@@ -32,7 +32,7 @@ class RatioTableTest {
     }
 
     @Test
-    void the_hot_row_is_compared_with_spread_accounts_of_the_same_system() {
+    void the_hot_workload_is_compared_with_the_spread_workload_of_the_same_system() {
         add("a", "paxos-jdbc@embedded", 64, 1000);
         add("a", "paxos-jdbc@embedded+hot", 64, 900);
 

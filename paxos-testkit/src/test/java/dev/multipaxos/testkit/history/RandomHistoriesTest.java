@@ -88,7 +88,7 @@ class RandomHistoriesTest {
     }
 
     @Test
-    void an_impossible_response_is_found_by_both_checkers_and_blamed_by_the_search() {
+    void both_checkers_reject_an_impossible_response_and_the_counterexample_includes_it() {
         for (long seed = 1; seed <= 200; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             AtomicRun<?, Command<String, Integer>, Optional<Integer>> run =
