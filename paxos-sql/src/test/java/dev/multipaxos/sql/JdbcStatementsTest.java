@@ -209,7 +209,7 @@ class JdbcStatementsTest {
             42S02 | 1  | [SQLITE_ERROR]                 | SELECT * FROM nope
             42S22 | 1  | [SQLITE_ERROR]                 | INSERT INTO t(nope) VALUES(1)
             54000 | 18 | [SQLITE_TOOBIG]                | SELECT zeroblob(2000000000)
-            0A000 | 0  | VACUUM                         | VACUUM
+            0AS01 | 0  | VACUUM                         | VACUUM
             """)
     void a_failure_has_a_standard_state_and_the_code_of_sqlite(String state, int code, String start, String sql) {
         SQLException failure = assertState(state, () -> update(connection, sql));

@@ -110,6 +110,7 @@ class SqliteSemanticsTest {
                         BEGIN; PRAGMA defer_foreign_keys = ON; INSERT INTO c VALUES('w'); INSERT INTO p VALUES('w'); COMMIT;
                         INSERT INTO c VALUES('missing');
                         DROP TABLE d;
+                        DELETE FROM p;
                         DROP TABLE p"""),
                 Named.of("SQLite's procedure for rebuilding a table", """
                         CREATE TABLE owner(id INTEGER PRIMARY KEY AUTOINCREMENT, zip INTEGER);

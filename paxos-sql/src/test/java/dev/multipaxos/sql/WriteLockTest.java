@@ -16,9 +16,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -266,6 +268,47 @@ class WriteLockTest {
                             .getCells(0)
                             .getInteger())
                     .isEqualTo(1);
+        }
+    }
+
+    @Test
+    void an_interrupt_ends_the_wait_for_the_lock_without_effect() throws Exception {
+        try (SqlDatabase database = start(UnaryOperator.identity());
+                Session holder = transaction(database);
+                Session other = database.sessions().open()) {
+            run(holder, "INSERT INTO t VALUES(1)");
+            CompletableFuture<Thread> caller = new CompletableFuture<>();
+            Future<Boolean> interrupted = waiting(() -> {
+                caller.complete(Thread.currentThread());
+                assertFails(Failure.Kind.CANCELLED, "cancelled", () -> run(other, "INSERT INTO t VALUES(2)"));
+                return Thread.interrupted();
+            });
+            caller.get().interrupt();
+            assertThat(interrupted.get()).isTrue();
+            holder.commit();
+            assertThat(rows(database)).containsExactly(1L);
+        }
+    }
+
+    @Test
+    void auto_commit_statements_that_share_a_request_fail_as_if_each_had_its_own_commit() {
+        try (SqlDatabase database = start(UnaryOperator.identity());
+                Session session = database.sessions().open()) {
+            database.migrate(
+                    "2", "CREATE TABLE child(n REFERENCES t(n) ON DELETE CASCADE DEFERRABLE INITIALLY DEFERRED)");
+            database.transact(sql -> sql.update("INSERT INTO t VALUES(0)") + sql.update("INSERT INTO child VALUES(0)"));
+            int next = 1;
+            for (String failing :
+                    List.of("INSERT OR ROLLBACK INTO t VALUES(0)", "INSERT INTO child VALUES(99)", "DROP TABLE t")) {
+                List<Statement> statements = Stream.of(
+                                "INSERT INTO t VALUES(" + next++ + ")", failing, "INSERT INTO t VALUES(99)")
+                        .map(sql -> Statement.newBuilder().setSql(sql).build())
+                        .toList();
+                assertThatThrownBy(() -> session.executeAll(statements))
+                        .isInstanceOfSatisfying(
+                                SqlFailure.class, e -> assertThat(e.completed()).hasSize(1));
+            }
+            assertThat(rows(database)).containsExactly(0L, 1L, 2L, 3L);
         }
     }
 

@@ -89,6 +89,12 @@ public final class SqlCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "specify the members as HOST:PORT,..., or start one with: sql serve DIRECTORY");
         }
+        if (statements != null && String.join("", statements).indexOf('\uFFFD') >= 0) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "the SQL has characters that Java cannot decode in this locale: set LC_ALL=C.UTF-8, or pass the SQL on"
+                            + " standard input");
+        }
         String[] addresses = servers.strip().split("\\s*,\\s*", -1);
         Tls tls = tlsOptions.tls();
         PaxosClient.Builder<Request, Answer> settings =

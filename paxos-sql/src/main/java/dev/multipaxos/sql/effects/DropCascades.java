@@ -57,19 +57,14 @@ final class DropCascades {
         }
     }
 
-    boolean isEmpty() {
-        return cascades.isEmpty();
-    }
-
     /**
      * Checks a transaction that is about to commit.
      *
-     * @param mayRebuild whether the transaction is a migration or has altered a table
-     * @throws SqlFailure if the transaction seems to rebuild a parent, and a changed child remains
+     * @throws SqlFailure if a changed child remains
      */
-    void check(Catalog catalog, boolean mayRebuild) {
+    void check() {
         for (Cascade cascade : cascades) {
-            if (cascade.childDroppedAt == NEVER && (mayRebuild || catalog.hasTable(cascade.parent))) {
+            if (cascade.childDroppedAt == NEVER) {
                 throw refusal(cascade.parent, cascade.child.name());
             }
         }

@@ -44,7 +44,6 @@ public final class RecordedTransaction {
     private final DropCascades cascades = new DropCascades();
     private boolean wrote;
     private boolean defersKeys;
-    private boolean altered;
     private boolean changedSequencedTable;
 
     /**
@@ -263,7 +262,6 @@ public final class RecordedTransaction {
             }
         } else if (parsed.kind() == Kind.ALTER || parsed.kind() == Kind.DROP_COLUMN) {
             tracker.uninstall(parsed.name());
-            altered = true;
         }
         workspace.invalidateSchema();
         Result result = run(statement, parsed, rows, interrupted);
@@ -296,11 +294,11 @@ public final class RecordedTransaction {
     }
 
     /**
-     * Checks the deferred constraints, and completes the effects.
+     * Checks what a commit would check.
      *
-     * @throws SqlFailure if the transaction cannot commit
+     * @throws SqlFailure if the transaction cannot commit now
      */
-    public void finish() throws SQLException {
+    public void checkCommit() throws SQLException {
         if (wrote
                 && (defersKeys
                         || workspace.isSchemaChanged()
@@ -311,9 +309,16 @@ public final class RecordedTransaction {
                 throw SqlFailure.of(e, "COMMIT").rolledBack();
             }
         }
-        if (!cascades.isEmpty()) {
-            cascades.check(workspace.catalog(), migration != null || altered);
-        }
+        cascades.check();
+    }
+
+    /**
+     * Completes the effects.
+     *
+     * @throws SqlFailure if the transaction cannot commit
+     */
+    public void finish() throws SQLException {
+        checkCommit();
         flush();
         if (migration != null) {
             log.append(Effect.newBuilder().setMigration(migration).build());

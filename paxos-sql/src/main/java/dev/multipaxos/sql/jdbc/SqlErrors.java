@@ -49,7 +49,7 @@ public final class SqlErrors {
     private static String state(Failure failure, SQLiteErrorCode code) {
         return switch (failure.getKind()) {
             case CONSTRAINT -> constraintState(code);
-            case REFUSED -> "0A000";
+            case REFUSED -> "0AS01"; // HikariCP closes the connection on 0A000, which hides the message.
             case CONFLICT, LOCK_TIMEOUT -> "40001";
             case IDLE -> "40000";
             case TIMEOUT -> "HYT00";

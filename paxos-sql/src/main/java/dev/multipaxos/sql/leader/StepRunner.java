@@ -86,6 +86,7 @@ final class StepRunner {
      */
     Response.Builder run(List<Statement> statements, @Nullable Step step) throws SQLException, Suspended {
         boolean interactive = step == null || step.write.getEnd() == Write.End.NONE;
+        boolean commitsEach = step != null && step.write.getEnd() == Write.End.AUTO_COMMIT && statements.size() > 1;
         Response.Builder response = Response.newBuilder();
         ResultBudget budget = new ResultBudget(!interactive);
         for (Statement statement : statements) {
@@ -93,6 +94,9 @@ final class StepRunner {
             Result result;
             try {
                 result = execute(statement, step, interactive || isReplay, isReplay ? new ResultBudget(false) : budget);
+                if (commitsEach) {
+                    recorded.checkCommit();
+                }
                 ExpectedRows.check(statement, result, response.getResultsCount());
             } catch (SqlFailure e) {
                 if (isReplay && History.digest(e.failure()).equals(statement.getSeen())) {

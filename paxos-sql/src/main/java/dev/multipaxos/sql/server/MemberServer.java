@@ -253,7 +253,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
                 Step step = new Step(write, false);
                 cancel = step::cancel;
                 sequencer.submit(step, true);
-                response = step.response().join();
+                response = Futures.await(step.response(), step::cancel);
             } else {
                 cancel = remote::cancel;
                 response = remote.write(write);

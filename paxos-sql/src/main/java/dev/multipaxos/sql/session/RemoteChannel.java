@@ -82,8 +82,10 @@ public final class RemoteChannel implements Endpoint.Channel {
             boolean mayExecute = call.getWrite() && call.getServer() != 0 && to == request.size();
             CallResponse part;
             try {
-                part = Futures.await(link.send.apply(
-                                Request.newBuilder().setCall(call).build()))
+                part = Futures.await(
+                                link.send.apply(
+                                        Request.newBuilder().setCall(call).build()),
+                                this::cancel)
                         .getCall();
             } catch (IllegalArgumentException | PaxosException.NotExecuted e) {
                 if (to - sent < 2) {

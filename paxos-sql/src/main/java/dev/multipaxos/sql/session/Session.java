@@ -19,6 +19,7 @@ import dev.multipaxos.sql.text.SqlText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * the transaction is ended. A caller that ignores the failure thus cannot commit half of its work.
  */
 public final class Session implements AutoCloseable {
+    private static final Set<Failure.Kind> STATEMENT_ERRORS =
+            Set.of(Failure.Kind.FAILED, Failure.Kind.CONSTRAINT, Failure.Kind.REFUSED, Failure.Kind.TOO_LARGE);
+
     private final Sessions.Caller caller;
     private final Duration retryTimeout;
     private final Runnable onClose;
@@ -182,7 +186,7 @@ public final class Session implements AutoCloseable {
                 if (to == from) {
                     results.add(execute(statements.get(from), 0).toResult());
                 } else {
-                    results.addAll(onLeader(statements.subList(from, to)));
+                    executeWrites(statements.subList(from, to), results);
                 }
             }
         } catch (SqlFailure e) {
@@ -192,6 +196,22 @@ public final class Session implements AutoCloseable {
             throw new SqlFailure(e.failure(), results);
         }
         return results;
+    }
+
+    private void executeWrites(List<Statement> writes, List<Result> results) {
+        try {
+            results.addAll(onLeader(writes));
+        } catch (SqlFailure e) {
+            if (transaction != null
+                    || writes.size() == 1
+                    || !e.failure().getRolledBack()
+                    || !STATEMENT_ERRORS.contains(e.kind())) {
+                throw e;
+            }
+            // One statement has undone the others, which auto-commit mode would have kept. Bisection finds it.
+            executeWrites(writes.subList(0, writes.size() / 2), results);
+            executeWrites(writes.subList(writes.size() / 2, writes.size()), results);
+        }
     }
 
     /** {@return the end of the run of writes that starts at an index and fits into a request of moderate size} */

@@ -55,7 +55,9 @@ public record MigrationScript(List<String> statements, boolean foreignKeysOff, B
                 }
             }
         }
-        if (changesWhileOff && needsForeignKeys != null) {
+        if (inTransaction) {
+            throw SqlFailure.refused("the migration has a BEGIN without a COMMIT: check that its script is complete");
+        } else if (changesWhileOff && needsForeignKeys != null) {
             throw ParsedStatement.refused(
                     needsForeignKeys,
                     "a migration is one transaction, so it cannot run some"
