@@ -64,8 +64,8 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Runs an atomic transaction. The function runs on the calling thread, and its statements run on the leader. From its
-     * first statement until it returns, the transaction holds the database's only write lock. If the leader changes
+     * Runs an atomic transaction. The function runs on the calling thread, and its statements run on the leader. From
+     * its first statement until it returns, the transaction holds the database's only write lock. If the leader changes
      * meanwhile and the results that the function has seen are no longer valid, the function runs again.
      *
      * @param transaction reads and writes the database; it may run several times
@@ -117,9 +117,9 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Applies a migration, unless a migration with this id was already applied. Call this method at every start, on every
-     * member, for all migrations in their original order. A migration is one transaction, and may change both the schema
-     * and rows. Scripts may contain comments, pragmas, and their own {@code BEGIN} and {@code COMMIT}.
+     * Applies a migration, unless a migration with this id was already applied. Call this method at every start, on
+     * every member, for all migrations in their original order. A migration is one transaction, and may change both the
+     * schema and rows. Scripts may contain comments, pragmas, and their own {@code BEGIN} and {@code COMMIT}.
      *
      * <p>This method waits for the cluster without a time limit, so members can start in any order. An interrupt or
      * {@link #close} ends the wait with a {@link dev.multipaxos.PaxosException}.
@@ -142,13 +142,14 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Runs a SQL script, such as the output of {@code .dump}, as {@code sqlite3 -bail} does. Foreign keys are off unless
-     * the script switches them on. The file is streamed. {@code docs/guide/sql-import-export.md} has the details.
+     * Runs a SQL script, such as the output of {@code .dump}, as {@code sqlite3 -bail} does. Foreign keys are off
+     * unless the script switches them on. The file is streamed. {@code docs/guide/sql-import-export.md} has the
+     * details.
      *
      * @param script a file in UTF-8, or in UTF-16 with a byte order mark
      * @throws IOException if the file cannot be read
-     * @throws SqlException if a statement fails or the script ends inside a transaction; the message names the line. The
-     *     open transaction is rolled back, but earlier statements remain in effect
+     * @throws SqlException if a statement fails or the script ends inside a transaction; the message names the line.
+     *     The open transaction is rolled back, but earlier statements remain in effect
      */
     public void runScript(Path script) throws IOException {
         transactions.checkNotNested();
@@ -157,7 +158,8 @@ public final class SqlDatabase implements AutoCloseable {
 
     /**
      * Copies a SQLite file into the empty database in one transaction, unless the cluster has already imported a file.
-     * Call this method at every start, on every member, before {@link #migrate}. It waits until the cluster is available.
+     * Call this method at every start, on every member, before {@link #migrate}. It waits until the cluster is
+     * available.
      *
      * @param file the SQLite database, which is never modified; it need not exist once the import has succeeded
      * @return true if this call imported the file; false if the cluster had already imported a file
@@ -171,8 +173,8 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Writes a consistent snapshot to a plain SQLite file, without blocking other transactions. The file appears once it
-     * is complete and durable. On a POSIX file system, only its owner can read it.
+     * Writes a consistent snapshot to a plain SQLite file, without blocking other transactions. The file appears once
+     * it is complete and durable. On a POSIX file system, only its owner can read it.
      *
      * @param file the file to create
      * @throws IOException if the file already exists or cannot be written
@@ -183,8 +185,8 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Writes the database in a backup to a plain SQLite file, like {@link #exportDatabase}. No cluster needs to run. The
-     * backup is replayed in a temporary directory beside the file.
+     * Writes the database in a backup to a plain SQLite file, like {@link #exportDatabase}. No cluster needs to run.
+     * The backup is replayed in a temporary directory beside the file.
      *
      * @param backup the backup of a SQL database, which the caller closes
      * @param file the file to create

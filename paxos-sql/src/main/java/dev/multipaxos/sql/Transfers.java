@@ -8,7 +8,9 @@ import dev.multipaxos.sql.transfer.ScriptRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Runs scripts, imports and exports for members and clients, and converts their failures to those of the public API. */
+/**
+ * Runs scripts, imports and exports for members and clients, and converts their failures to those of the public API.
+ */
 final class Transfers {
     private Transfers() {}
 

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that a log and a snapshot of command format 2 keep their meaning. The file {@code log} has one command for each
- * slot, prefixed with its length. {@code -Dgolden.write=DIRECTORY} writes both files in the current format. Never
+ * Checks that a log and a snapshot of command format 2 keep their meaning. The file {@code log} has one command for
+ * each slot, prefixed with its length. {@code -Dgolden.write=DIRECTORY} writes both files in the current format. Never
  * replace an existing golden file.
  */
 class GoldenTest {

@@ -27,8 +27,9 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Generates commands of format 1, then the upgrade, and then the batches of competing leaders. Some batches have chunks.
- * Snapshots of format 2 are not canonical, so this class compares the members' rows and rowids after every slot.
+ * Generates commands of format 1, then the upgrade, and then the batches of competing leaders. Some batches have
+ * chunks. Snapshots of format 2 are not canonical, so this class compares the members' rows and rowids after every
+ * slot.
  */
 final class UpgradeWorkload extends CertifiedWorkload {
     private static final int COMMANDS_BEFORE_UPGRADE = 30;

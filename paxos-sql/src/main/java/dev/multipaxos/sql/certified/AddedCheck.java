@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies an {@code ALTER TABLE … ADD CHECK} whose outcome could differ between members. SQLite tests the existing rows
- * with the real clock and time zone here, although it forbids both when a row is written. Logs of earlier versions contain
- * such statements.
+ * with the real clock and time zone here, although it forbids both when a row is written. Logs of earlier versions
+ * contain such statements.
  *
  * <p>The rows are tested at the time of the log, which is the result that members got when they applied the command
  * without delay. If the log cannot reproduce the expression, the result of the successful trial run stands.

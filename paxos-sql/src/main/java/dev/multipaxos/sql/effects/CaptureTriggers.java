@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  * because the row's final image is read afterwards. Keys are therefore reported before the change wherever they are
  * known, so that no RAISE in another trigger can skip the report. SQLite runs temporary triggers before all others.
  *
- * <p>REPLACE deletes rows without running triggers, so a BEFORE trigger looks for the rows that conflict with the new one.
- * That search can miss a row if a unique index has an expression or a generated column: the trigger does not know an
- * automatic rowid, and its values have no affinity. For such a table, each version of a row is also copied to a temporary
- * table. Applying those versions deletes the same rows again.
+ * <p>REPLACE deletes rows without running triggers, so a BEFORE trigger looks for the rows that conflict with the new
+ * one. That search can miss a row if a unique index has an expression or a generated column: the trigger does not know
+ * an automatic rowid, and its values have no affinity. For such a table, each version of a row is also copied to a
+ * temporary table. Applying those versions deletes the same rows again.
  */
 final class CaptureTriggers {
     /** The function that takes a table id and a rowid. */

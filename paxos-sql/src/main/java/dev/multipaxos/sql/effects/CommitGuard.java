@@ -11,9 +11,9 @@ import org.sqlite.SQLiteConfig;
 /**
  * Keeps a connection from committing, and thereby lets it check deferred foreign keys without ending its transaction.
  *
- * <p>The connection attaches a small in-memory database, on which a second connection holds a read lock. BEGIN IMMEDIATE
- * includes that database in the transaction. COMMIT first checks the deferred constraints, and then fails to get the
- * exclusive lock before it has written anything. The transaction and its savepoints remain open.
+ * <p>The connection attaches a small in-memory database, on which a second connection holds a read lock. BEGIN
+ * IMMEDIATE includes that database in the transaction. COMMIT first checks the deferred constraints, and then fails to
+ * get the exclusive lock before it has written anything. The transaction and its savepoints remain open.
  */
 final class CommitGuard implements AutoCloseable {
     private final StatementCache guarded;

@@ -6,8 +6,8 @@ import java.util.List;
 
 /**
  * The tables whose rows a transaction has changed by dropping their parent. A table rebuild with foreign keys on would
- * silently lose those rows, so it is refused. A child is identified by its rowid in {@code sqlite_schema}, which a rename
- * keeps. Positions are sizes of the {@link EffectLog}.
+ * silently lose those rows, so it is refused. A child is identified by its rowid in {@code sqlite_schema}, which a
+ * rename keeps. Positions are sizes of the {@link EffectLog}.
  */
 final class DropCascades {
     private static final long NEVER = Long.MAX_VALUE;

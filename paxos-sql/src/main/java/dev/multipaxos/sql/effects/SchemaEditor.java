@@ -12,8 +12,8 @@ import org.sqlite.SQLiteException;
 
 /**
  * Edits {@code sqlite_schema} inside an open transaction. SQLite works from a parsed copy of that table, and reads the
- * table again only if another connection changes the schema version. A connection can therefore be given a schema of its
- * own, such as one without triggers, while the file keeps the real one.
+ * table again only if another connection changes the schema version. A connection can therefore be given a schema of
+ * its own, such as one without triggers, while the file keeps the real one.
  */
 final class SchemaEditor {
     private final StatementCache statements;

@@ -48,8 +48,8 @@ final class TableRewriter {
     }
 
     /**
-     * Numbers the rows in the order of their primary key, if the table has a hidden rowid. Format 2 cannot address a rowid
-     * whose names are all taken by columns, so such a table becomes a table without rowid.
+     * Numbers the rows in the order of their primary key, if the table has a hidden rowid. Format 2 cannot address a
+     * rowid whose names are all taken by columns, so such a table becomes a table without rowid.
      */
     void run() throws SQLException {
         // The index of a primary key includes the rowid, as column -1, only if the rowid is hidden.

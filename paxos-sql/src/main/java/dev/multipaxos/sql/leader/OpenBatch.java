@@ -111,7 +111,9 @@ final class OpenBatch {
         }
     }
 
-    /** Appends the last effects. Applying rows changes sqlite_sequence in its own way, so the leader's state follows. */
+    /**
+     * Appends the last effects. Applying rows changes sqlite_sequence in its own way, so the leader's state follows.
+     */
     void seal() {
         if (shipsSequences) {
             log.append(Effect.newBuilder().setSequences(sequences).build());

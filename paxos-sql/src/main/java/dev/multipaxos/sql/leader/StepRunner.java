@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Runs the steps of the transaction that holds the write lock, within its time and size limits.
  *
  * <p>A transaction <i>shares</i> its batch if others in it have already asked to commit. It must not keep them waiting,
- * so it can be suspended: it is rolled back, and replayed at the start of the next batch. It is also suspended before its
- * caller would see an error that is based on unchosen writes, or a result that a replay might not reproduce.
+ * so it can be suspended: it is rolled back, and replayed at the start of the next batch. It is also suspended before
+ * its caller would see an error that is based on unchosen writes, or a result that a replay might not reproduce.
  */
 final class StepRunner {
     private static final long DISK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

@@ -10,8 +10,8 @@ public final class Futures {
     private Futures() {}
 
     /**
-     * Waits for a future like {@link #await(CompletableFuture)}. An interrupt during the wait runs an action, and the wait
-     * continues, because only the response tells whether the request took effect. The interrupt flag is preserved.
+     * Waits for a future like {@link #await(CompletableFuture)}. An interrupt during the wait runs an action, and the
+     * wait continues, because only the response tells whether the request took effect. The interrupt flag is preserved.
      */
     public static <T> T await(CompletableFuture<T> answer, Runnable onInterrupt) {
         boolean interrupted = Thread.interrupted();

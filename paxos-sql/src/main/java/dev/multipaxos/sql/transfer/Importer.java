@@ -49,8 +49,8 @@ public final class Importer implements CopyTarget {
     }
 
     /**
-     * Imports a file like {@link #run}, but waits for as long as the cluster is unavailable, because members may start in
-     * any order.
+     * Imports a file like {@link #run}, but waits for as long as the cluster is unavailable, because members may start
+     * in any order.
      */
     public static boolean runWhenAvailable(Sessions sessions, Path file) throws IOException {
         boolean mayHaveImported = false;

@@ -11,8 +11,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes a script, which is UTF-8 unless it begins with a UTF-16 byte order mark. CRLF becomes LF, even inside a string
- * literal, as in the sqlite3 shell.
+ * Decodes a script, which is UTF-8 unless it begins with a UTF-16 byte order mark. CRLF becomes LF, even inside a
+ * string literal, as in the sqlite3 shell.
  */
 final class ScriptCharacters {
     static final int END = -1;

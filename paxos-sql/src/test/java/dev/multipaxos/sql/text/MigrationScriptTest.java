@@ -26,7 +26,8 @@ class MigrationScriptTest {
                 "PRAGMA foreign_keys=OFF; BEGIN; DROP TABLE t; COMMIT; PRAGMA foreign_keys=ON; CREATE TABLE u(a)"));
         assertThat(rebuild.foreignKeysOff()).isTrue();
         assertThat(rebuild.statements()).containsExactly("DROP TABLE t", "CREATE TABLE u(a)");
-        assertThat(MigrationScript.of(List.of("BEGIN; PRAGMA foreign_keys=OFF; DROP TABLE t; COMMIT")).foreignKeysOff())
+        assertThat(MigrationScript.of(List.of("BEGIN; PRAGMA foreign_keys=OFF; DROP TABLE t; COMMIT"))
+                        .foreignKeysOff())
                 .isFalse();
     }
 }

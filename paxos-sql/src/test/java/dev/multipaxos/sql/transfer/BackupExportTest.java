@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class BackupExportTest {
-    /** A continuous backup from a release that wrote command format 1, with one row in its snapshot and one in its log. */
+    /**
+     * A continuous backup from a release that wrote command format 1, with one row in its snapshot and one in its log.
+     */
     private static final Path OLD_BACKUP = Path.of("src/test/resources/backup-of-format-1");
 
     private static final BackupKeys KEYS = new BackupKeys() {

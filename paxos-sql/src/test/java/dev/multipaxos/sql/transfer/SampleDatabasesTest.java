@@ -13,8 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Loads the public sample databases Chinook and Sakila. They are not part of the project, so this test is skipped unless
- * they are in {@code shared/data/sqlite-samples} beside the checkout, or {@code -Dsqlite.samples=DIRECTORY} is set.
+ * Loads the public sample databases Chinook and Sakila. They are not part of the project, so this test is skipped
+ * unless they are in {@code shared/data/sqlite-samples} beside the checkout, or {@code -Dsqlite.samples=DIRECTORY} is
+ * set.
  */
 class SampleDatabasesTest {
     private static final Path SAMPLES =
