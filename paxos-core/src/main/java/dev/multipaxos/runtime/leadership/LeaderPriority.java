@@ -7,9 +7,9 @@ import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.wire.Contact;
 
 /**
- * Asks the leader to transfer leadership to this node. This node asks if it has a higher priority than the leader and
- * has been able to lead for some time. The request comes from this node because no other node knows whether this node
- * can lead. Owned by the event loop.
+ * Asks the leader to transfer leadership to this node. This node sends the request when it has a higher priority than
+ * the leader and has been able to lead for some time. The request comes from this node because no other node knows
+ * whether this node can lead. Owned by the event loop.
  */
 public final class LeaderPriority {
 

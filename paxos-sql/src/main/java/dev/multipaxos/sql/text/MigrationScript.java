@@ -2,6 +2,7 @@ package dev.multipaxos.sql.text;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.sql.sqlite.Cells;
+import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.ParsedStatement.Kind;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

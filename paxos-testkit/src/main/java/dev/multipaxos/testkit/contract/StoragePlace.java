@@ -35,7 +35,7 @@ public interface StoragePlace {
     }
 
     /**
-     * Makes the next snapshot write or commit in the open storage fail. Later writes and commits succeed.
+     * Makes the open storage fail the next time that it writes or commits a snapshot. Later writes and commits succeed.
      *
      * @throws Exception if the fault cannot be injected
      */
