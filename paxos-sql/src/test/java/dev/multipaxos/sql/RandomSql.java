@@ -47,9 +47,7 @@ final class RandomSql {
                         number < 2 ? "UNIQUE" : "");
         List<String> parts = new ArrayList<>();
         parts.add("id " + id);
-        // Plain SQLite can accept a row without a parent if the table refers to itself and the row's own key is NULL.
-        int parents = Math.min(2, withoutRowid || id.startsWith("INTEGER") ? number + 1 : number);
-        parts.add("a " + pick("INTEGER", "", "NUMERIC") + (parents == 0 || oneIn(4) ? "" : references(parents)));
+        parts.add("a " + pick("INTEGER", "", "NUMERIC") + (oneIn(3) ? "" : references(number)));
         parts.add("b TEXT" + pick("", " COLLATE NOCASE", " COLLATE RTRIM") + maybe(3, " UNIQUE" + onConflict()));
         parts.add("c " + pick("INTEGER", "REAL", "TEXT", "BLOB")
                 + maybe(3, " NOT NULL" + onConflict() + " DEFAULT " + pick("2", "'3'", "(1 + 1)"))
@@ -67,10 +65,13 @@ final class RandomSql {
         return "CREATE TABLE " + name + "(" + String.join(", ", parts) + ")" + (withoutRowid ? " WITHOUT ROWID" : "");
     }
 
-    private String references(int parents) {
-        Supplier<String> action = () -> pick("CASCADE", "CASCADE", "SET NULL", "SET DEFAULT", "RESTRICT", "NO ACTION");
-        return maybe(3, " DEFAULT 1") + " REFERENCES t" + random.nextInt(parents) + "(id) ON DELETE " + action.get()
-                + " ON UPDATE " + action.get() + maybe(3, " DEFERRABLE INITIALLY DEFERRED");
+    private String references(int child) {
+        int parent = random.nextInt(Math.min(2, child + 1));
+        // If a table refers to itself with SET NULL, plain SQLite lets REPLACE insert a row that has no parent.
+        String clear = parent == child ? "SET DEFAULT" : "SET NULL";
+        Supplier<String> action = () -> pick("CASCADE", "CASCADE", clear, "SET DEFAULT", "RESTRICT", "NO ACTION");
+        return maybe(3, " DEFAULT 1") + " REFERENCES t" + parent + "(id) ON DELETE " + action.get() + " ON UPDATE "
+                + action.get() + maybe(3, " DEFERRABLE INITIALLY DEFERRED");
     }
 
     private String onConflict() {
@@ -175,19 +176,23 @@ final class RandomSql {
         return write(oneIn(12) ? "v" : table());
     }
 
+    String writeInTrigger() {
+        return write(table()).replaceFirst(" RETURNING .*", "");
+    }
+
     private String write(String table) {
         String insert = "INSERT" + or() + " INTO " + table;
         String returning = maybe(6, " RETURNING id, b, c");
         return switch (random.nextInt(16)) {
-            case 0, 1, 2, 3, 4 -> insert + "(id, a, b, c) VALUES" + several(3, ", ", this::row) + returning;
-            case 5 -> insert + "(b, c) VALUES(" + text() + ", " + pick("last_insert_rowid()", "changes()") + " % 6)";
+            case 0, 1, 2, 3, 4 -> insert + "(id, a, b, c) " + rows(3) + returning;
+            case 5 -> insert + "(b, c) SELECT " + text() + ", " + pick("last_insert_rowid()", "changes()") + " % 6";
             case 6 ->
-                insert + "(id, a, b, c) VALUES" + several(2, ", ", this::row) + " ON CONFLICT DO "
+                insert + "(id, a, b, c) " + rows(2) + " ON CONFLICT DO "
                         + pick("NOTHING", "UPDATE SET c = excluded.c", "UPDATE SET " + assignment()) + returning;
             case 7 -> insert + "(id, a, b, c) SELECT id, a, b, c FROM " + table() + " WHERE id = " + id();
             case 8, 9, 10, 11, 12 ->
                 "UPDATE" + or() + " " + table + " SET " + several(2, ", ", this::assignment) + where() + returning;
-            case 13 -> oneIn(4) ? "DELETE FROM audit" : "REPLACE INTO " + table + "(id, a, b, c) VALUES" + row();
+            case 13 -> oneIn(4) ? "DELETE FROM audit" : "REPLACE INTO " + table + "(id, a, b, c) " + rows(1);
             default -> "DELETE FROM " + table + where() + returning;
         };
     }
@@ -202,9 +207,20 @@ final class RandomSql {
         };
     }
 
-    private String row() {
-        return "(" + (oneIn(5) ? "NULL" : id()) + ", " + (oneIn(2) ? "NULL" : id()) + ", " + text() + ", " + number()
-                + ")";
+    /**
+     * For VALUES with one row, SQLite checks a foreign key before the insert unless the table has triggers, as it has on
+     * the leader. That affects last_insert_rowid() and tables with orphans, so such a row is written as a query.
+     */
+    private String rows(int max) {
+        List<String> rows = new ArrayList<>();
+        boolean hasParent = false;
+        for (int i = random.nextInt(max); i >= 0; i--) {
+            hasParent = random.nextBoolean();
+            rows.add(String.join(", ", oneIn(5) ? "NULL" : id(), hasParent ? id() : "NULL", text(), number()));
+        }
+        return rows.size() == 1 && hasParent
+                ? "SELECT " + rows.get(0) + " WHERE true"
+                : "VALUES(" + String.join("), (", rows) + ")";
     }
 
     private String assignment() {

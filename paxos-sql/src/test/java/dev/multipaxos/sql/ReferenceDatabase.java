@@ -29,6 +29,8 @@ final class ReferenceDatabase implements AutoCloseable {
     List<String> run(TransactionPlan plan) throws SQLException {
         rows(connection, "PRAGMA foreign_keys = " + plan.foreignKeys());
         rows(connection, "PRAGMA recursive_triggers = " + plan.recursiveTriggers());
+        // SQLite can keep the column types of a view after its table has been replaced.
+        rows(connection, "PRAGMA writable_schema = RESET");
         // On a new connection, last_insert_rowid() and changes() are 0.
         rows(connection, "REPLACE INTO temp.counters(rowid) VALUES(0)");
         rows(connection, "DELETE FROM temp.counters WHERE rowid = 1");
@@ -41,8 +43,6 @@ final class ReferenceDatabase implements AutoCloseable {
                 outcomes.add(error(e, sql));
                 if (plan.api() == Api.BATCH || succeeds("BEGIN")) { // BEGIN succeeds if SQLite has rolled back.
                     return rollBack(plan, outcomes);
-                } else if (plan.api() == Api.AUTO_COMMIT) {
-                    break;
                 }
             }
         }

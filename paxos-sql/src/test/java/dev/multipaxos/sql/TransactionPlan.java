@@ -14,6 +14,8 @@ record TransactionPlan(
         long id, Api api, boolean foreignKeys, boolean recursiveTriggers, boolean commits, List<String> statements) {
     private static final String JOURNAL = "CREATE TABLE journal(position INTEGER PRIMARY KEY, id INTEGER)";
 
+    private static final int JOBS = 6; // the number of views for auto-commit mode
+
     /** How the caller runs the statements. */
     enum Api {
         TRANSACT,
@@ -22,7 +24,7 @@ record TransactionPlan(
         READ_ONLY,
         /** The statements run in one round trip. A failure undoes all of them. */
         BATCH,
-        /** The statements run in one round trip. A failure skips the rest, and the earlier ones commit. */
+        /** One statement inserts into a view, whose trigger appends to the journal and changes rows. */
         AUTO_COMMIT;
 
         /** {@return whether the caller sees each outcome, and continues after a failure} */
@@ -34,7 +36,13 @@ record TransactionPlan(
     /** {@return the transaction that creates the journal and a random schema} It has the id 0. */
     static TransactionPlan schema(SplittableRandom random) {
         List<String> statements = new ArrayList<>(List.of(JOURNAL, append(0)));
-        statements.addAll(new RandomSql(random).schema());
+        RandomSql sql = new RandomSql(random);
+        statements.addAll(sql.schema());
+        for (int job = 0; job < JOBS; job++) {
+            statements.add("CREATE VIEW job" + job + " AS SELECT 0 AS id");
+            statements.add("CREATE TRIGGER run" + job + " INSTEAD OF INSERT ON job" + job
+                    + " BEGIN INSERT INTO journal(id) VALUES(new.id); " + sql.writeInTrigger() + "; END");
+        }
         return new TransactionPlan(0, Api.IMMEDIATE, true, false, true, statements);
     }
 
@@ -46,13 +54,17 @@ record TransactionPlan(
     static TransactionPlan random(long id, SplittableRandom random) {
         RandomSql sql = new RandomSql(random);
         Api api = Api.values()[random.nextInt(Api.values().length)];
-        boolean writes = api == Api.AUTO_COMMIT || (api != Api.READ_ONLY && random.nextInt(12) > 0);
+        if (api == Api.AUTO_COMMIT) {
+            String job = "INSERT INTO job" + random.nextInt(JOBS) + " VALUES(" + id + ")";
+            return new TransactionPlan(id, api, true, false, true, List.of(job));
+        }
+        boolean writes = api != Api.READ_ONLY && random.nextInt(12) > 0;
         boolean hasSettings = writes && api != Api.TRANSACT && api != Api.BATCH;
         boolean changesSchema = writes && random.nextInt(12) == 0;
         List<String> statements = new ArrayList<>();
         int savepoints = 0;
         for (int i = random.nextInt(api.isInteractive() ? 7 : 3); i >= 0; i--) {
-            int choice = api == Api.AUTO_COMMIT ? 19 : writes ? random.nextInt(20) : 0;
+            int choice = writes ? random.nextInt(20) : 0;
             if (choice < 5 || (api == Api.DEFERRED && statements.isEmpty())) {
                 statements.add(sql.query());
             } else if (choice < 7) {
@@ -69,7 +81,7 @@ record TransactionPlan(
             }
         }
         if (writes) {
-            statements.add(api == Api.AUTO_COMMIT ? 0 : statements.size(), append(id));
+            statements.add(append(id));
         }
         return new TransactionPlan(
                 id,
@@ -85,7 +97,7 @@ record TransactionPlan(
     }
 
     boolean writes() {
-        return statements.contains(append(id));
+        return api == Api.AUTO_COMMIT || statements.contains(append(id));
     }
 
     static boolean returnsRows(String sql) {

@@ -1,0 +1,191 @@
+package dev.multipaxos.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Limits;
+import dev.multipaxos.Membership;
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.Retention;
+import dev.multipaxos.sql.Observation.End;
+import dev.multipaxos.sql.RandomFaults.Fault;
+import dev.multipaxos.testkit.LocalNetwork;
+import dev.multipaxos.testkit.MemoryStorage;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Runs random transactions on random schemas, and compares a cluster with plain SQLite: every result and error, and
+ * each member's schema, rows, rowids and sequences.
+ *
+ * <p>{@code -Dsql.seeds=N} runs N seeds, starting at {@code -Dsql.first=F}. A seed determines the schema, the
+ * transactions and the faults, but not how threads interleave. The test with one caller is fully repeatable.
+ */
+class DifferentialTest {
+    private static final int SERIAL_TRANSACTIONS = 150;
+    private static final int COMMITS_PER_STEP = 8;
+
+    private final Queue<Observation> observations = new ConcurrentLinkedQueue<>();
+    private final List<CompletableFuture<Void>> callers = new ArrayList<>();
+    private final Queue<String> divergences = new ConcurrentLinkedQueue<>();
+    private final AtomicLong ids = new AtomicLong();
+    private final AtomicInteger commits = new AtomicInteger();
+    private final AtomicInteger installedSnapshots = new AtomicInteger();
+    private volatile boolean done;
+
+    static LongStream seeds() {
+        long first = Long.getLong("sql.first", 1);
+        return LongStream.range(first, first + Long.getLong("sql.seeds", 3));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void one_caller_sees_the_outcomes_and_tables_of_plain_sqlite(long seed, @TempDir Path directory)
+            throws SQLException {
+        SplittableRandom random = new SplittableRandom(seed);
+        try (SqlDatabase member = SqlDatabase.builder(directory)
+                        .member(1, Membership.of("1=local:1"))
+                        .node(node -> node.storage(new MemoryStorage()).transport(new LocalNetwork(seed).transport(1)))
+                        .start();
+                ReferenceDatabase reference = new ReferenceDatabase()) {
+            List<String> contents = List.of();
+            for (int id = 0; id <= SERIAL_TRANSACTIONS; id++) {
+                TransactionPlan plan = id == 0 ? TransactionPlan.schema(random) : TransactionPlan.random(id, random);
+                Observation seen = PlanRunner.run(plan, member);
+                String context = "seed %d: %s%nafter%n  %s%n".formatted(seed, plan, String.join("\n  ", contents));
+                if (seen.end() != End.ABORTED) {
+                    assertThat(seen.outcomes()).as(context).containsExactlyElementsOf(reference.run(plan));
+                }
+                if (seen.isAcknowledged()) {
+                    contents = reference.contents();
+                    assertThat(ReferenceDatabase.contents(member)).as(context).containsExactlyElementsOf(contents);
+                }
+            }
+        }
+    }
+
+    /** Every third seed uses TCP, and adds two remote callers. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void concurrent_callers_are_strictly_serializable_while_members_fail(long seed, @TempDir Path directory)
+            throws IOException, SQLException {
+        SplittableRandom random = new SplittableRandom(seed);
+        boolean tcp = seed % 3 == 0;
+        try (Trio trio = tcp ? Trio.overTcp(directory, this::configure) : new Trio(directory, this::configure);
+                SqlClient client = tcp ? SqlClient.connect(trio.addresses()) : null) {
+            trio.awaitBootstrap();
+            commit(TransactionPlan.schema(random), trio);
+            RandomFaults faults = new RandomFaults(trio, random.split(), this::awaitProgress);
+            try {
+                for (int i = 0; i < 6; i++) {
+                    int home = 1 + i % 3;
+                    startCaller(random.split(), plan -> PlanRunner.run(plan, faults.runningMember(home)));
+                }
+                for (int i = 0; tcp && i < 2; i++) {
+                    startCaller(random.split(), plan -> PlanRunner.run(plan, client));
+                }
+                awaitProgress();
+                for (Fault fault : schedule(seed)) {
+                    faults.inject(fault);
+                }
+                for (int i = 0; i < 5 && installedSnapshots.get() == 0; i++) {
+                    faults.inject(Fault.SNAPSHOT_TRANSFER);
+                }
+            } finally {
+                done = true;
+                CompletableFuture.allOf(callers.toArray(CompletableFuture[]::new))
+                        .join();
+            }
+            check(trio);
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+        }
+    }
+
+    private void configure(SqlDatabase.Builder member) {
+        NodeListener listener = new NodeListener() {
+            @Override
+            public void snapshotInstalled(long slot) {
+                installedSnapshots.incrementAndGet();
+            }
+
+            @Override
+            public void divergenceDetected(String what) {
+                divergences.add(what);
+            }
+        };
+        member.idleLockTimeout(Duration.ofMillis(500)) // A caller may hold the lock when its member fails.
+                .node(node -> node.listener(listener)
+                        .limits(Limits.defaults().withAlpha(2).withRing(4)) // A member cannot catch up from memory.
+                        .retention(Retention.defaults().withKeepBytes(0).withUnverifiedSnapshotLogBytes(0)));
+    }
+
+    /** {@return every kind of fault, and more of the quickest kind, in random order} */
+    private static List<Fault> schedule(long seed) {
+        List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
+        faults.addAll(Collections.nCopies(4, Fault.LEADERSHIP_TRANSFER));
+        Collections.shuffle(faults, new Random(seed));
+        return faults;
+    }
+
+    private void startCaller(SplittableRandom random, Function<TransactionPlan, Observation> run) {
+        Runnable caller = () -> {
+            while (!done) {
+                Observation seen = run.apply(TransactionPlan.random(ids.incrementAndGet(), random));
+                observations.add(seen);
+                commits.addAndGet(seen.isAcknowledged() ? 1 : 0);
+            }
+        };
+        callers.add(CompletableFuture.runAsync(caller, task -> new Thread(task, "caller").start()));
+    }
+
+    private void awaitProgress() {
+        int wanted = commits.get() + COMMITS_PER_STEP;
+        Trio.await("more commits", () -> {
+            callers.forEach(caller -> caller.getNow(null)); // This throws the failure of a caller.
+            return commits.get() >= wanted;
+        });
+    }
+
+    /** Runs a transaction until it has committed. */
+    private void commit(TransactionPlan plan, Trio trio) {
+        Trio.await("the commit of " + plan, () -> {
+            Observation seen = PlanRunner.run(plan, trio.member(1));
+            return seen.end() != End.ABORTED && observations.add(seen);
+        });
+    }
+
+    private void check(Trio trio) throws SQLException {
+        // Transactions with an unknown outcome may still wait for the write lock, but not after this one.
+        commit(TransactionPlan.empty(ids.incrementAndGet()), trio);
+        List<Long> journal =
+                trio.member(1).query(Consistency.LINEARIZABLE, "SELECT id FROM journal ORDER BY position").stream()
+                        .map(row -> row.getLong("id"))
+                        .toList();
+        List<String> expected = SerialReplay.check(observations, journal);
+        for (int id = 1; id <= 3; id++) {
+            assertThat(ReferenceDatabase.contents(trio.member(id)))
+                    .as("the contents of member %d", id)
+                    .containsExactlyElementsOf(expected);
+        }
+        assertThat(divergences).isEmpty();
+        assertThat(installedSnapshots).as("installed snapshots").hasPositiveValue();
+    }
+}
