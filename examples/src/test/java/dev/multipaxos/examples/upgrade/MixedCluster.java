@@ -53,6 +53,12 @@ final class MixedCluster {
         runsServices = true;
     }
 
+    /** {@return the addresses of a service's initial members, separated by commas} */
+    String addresses(ServiceKind service) {
+        return Objects.requireNonNull(ServiceKind.parseFounders(founders).get(service))
+                .replaceAll("\\d+=", "");
+    }
+
     void start(int id, Version version) {
         Class<?> program = runsServices ? ServiceMember.class : LanesMember.class;
         members.put(
@@ -161,6 +167,17 @@ final class MixedCluster {
         Map<String, Long> goal = acknowledged();
         goal.replaceAll((lane, number) -> number + (runsServices ? MORE_OF_A_SERVICE : MORE));
         await("acknowledgements up to " + goal).atMost(TIMEOUT).until(() -> !isBehind(acknowledged(), goal));
+    }
+
+    /** Waits until the {@link EmbeddedWriter} of each member has made progress. */
+    void awaitOwnWrites() {
+        members.forEach((id, member) -> {
+            int goal = Integer.parseInt(member.ask("own writes")) + 2;
+            await("the writes of member " + id).atMost(TIMEOUT).until(() -> {
+                assertThat(member.ask("state")).startsWith(Lanes.CORRECT);
+                return Integer.parseInt(member.ask("own writes")) >= goal;
+            });
+        });
     }
 
     /** Waits until a member has executed all commands that have been acknowledged so far. */

@@ -68,9 +68,14 @@ interface Service {
         /** Takes a snapshot of all state. */
         void snapshot();
 
-        /** {@return how many snapshots {@link StoredLanes} has installed since the start} */
+        /** {@return how many snapshots the store has installed since the start} */
         default int installs() {
             throw new UnsupportedOperationException("only a node with a store counts its installs");
+        }
+
+        /** {@return how many writes this member has made itself since the start} */
+        default int ownWrites() {
+            return 0;
         }
 
         @Override

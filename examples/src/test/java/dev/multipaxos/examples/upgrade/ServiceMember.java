@@ -55,6 +55,9 @@ final class ServiceMember {
                 Service.combine(servers.stream().map(Service.Server::state).toList());
             case "leader" -> least(servers, Service.Server::leader);
             case "installs" -> least(servers, Service.Server::installs);
+            case "own writes" ->
+                Integer.toString(
+                        servers.stream().mapToInt(Service.Server::ownWrites).sum());
             case "set up" -> {
                 servers.forEach(Service.Server::setUp);
                 yield DONE;

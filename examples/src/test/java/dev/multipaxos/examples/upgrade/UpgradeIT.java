@@ -19,6 +19,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.StringJoiner;
@@ -44,6 +45,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a program that hangs cannot be interrupted
 class UpgradeIT {
+
+    private static final List<ServiceKind> STORES = List.of(ServiceKind.STORE, ServiceKind.SQL);
 
     @TempDir
     private static Path programs;
@@ -255,20 +258,45 @@ class UpgradeIT {
         cluster.stopClientsAndVerify();
     }
 
+    /**
+     * Clients of both versions and the members themselves write throughout. Member 1 is upgraded first, rolled back, and
+     * upgraded last, which switches the SQL database to command format 2.
+     */
     @ParameterizedTest
     @MethodSource("versionsWithServices")
-    void a_store_installs_snapshots_from_the_other_version(String version) {
-        bootstrap(3, earlier(version), ServiceKind.STORE);
+    void stores_install_snapshots_from_the_other_version_and_sql_switches_its_format(String version) throws Exception {
+        bootstrap(3, earlier(version), STORES.toArray(ServiceKind[]::new));
         cluster.startClient("then", 2, earlier(version));
+        cluster.startClient("now", 1, today(version));
         cluster.awaitMore();
         for (int id = 1; id <= 3; id++) {
             cluster.awaitCaughtUp(id);
         }
+        JdbcChecks jdbc = new JdbcChecks(cluster.addresses(ServiceKind.SQL));
+        jdbc.assertWritesAreRefused();
 
         catchUpBySnapshot(1, today(version), earlier(version));
-        catchUpBySnapshot(2, earlier(version), today(version));
-        cluster.replace(2, today(version));
+        catchUpBySnapshot(1, earlier(version), today(version));
+        assertThat(cluster.member(2).ask("set up")).isEqualTo(ServiceMember.DONE); // The migrations are not new.
+        jdbc.assertWritesAreRefused();
+
+        cluster.replace(1, today(version));
+        jdbc.createTrigger();
+        jdbc.writeWithoutPauseDuring(() -> {
+            cluster.awaitMore();
+            cluster.awaitOwnWrites();
+        });
+
+        cluster.awaitCaughtUp(1);
+        cluster.member(1).close();
+        cluster.start(1, earlier(version));
+        assertThat(cluster.member(1).awaitEnd()).isNotZero();
+        assertThat(cluster.log(1)).contains("level 8: start it with the library of the other members");
+        cluster.start(1, today(version));
+        assertThat(cluster.member(1).ask("set up")).isEqualTo(ServiceMember.DONE);
+        cluster.awaitOwnWrites();
         cluster.stopClientsAndVerify();
+        jdbc.assertTriggerCountedEachStep();
     }
 
     /**
@@ -279,14 +307,15 @@ class UpgradeIT {
         cluster.member(lagging).close();
         // A lane has at most one command in flight. The second command after the last acknowledged command is therefore
         // proposed after the member has stopped.
-        String lane = "thenSTORE1";
-        String missed =
-                lane + " " + (Objects.requireNonNull(cluster.acknowledged().get(lane)) + 2) + ";";
+        Map<String, Long> acknowledged = cluster.acknowledged();
         cluster.awaitMore();
         for (int id = 1; id <= 3; id++) {
             if (id != lagging) {
                 cluster.awaitCaughtUp(id);
-                awaitTrimmed(id, missed);
+                for (ServiceKind store : STORES) {
+                    String lane = "then" + store + 1;
+                    awaitTrimmed(id, store, lane + " " + (Objects.requireNonNull(acknowledged.get(lane)) + 2) + ";");
+                }
                 cluster.member(id).close();
                 cluster.start(id, ofOthers);
                 cluster.awaitMore();
@@ -295,14 +324,15 @@ class UpgradeIT {
         cluster.start(lagging, ofLagging);
         cluster.awaitCaughtUp(lagging);
         assertThat(cluster.member(lagging).ask("installs")).isNotEqualTo("0");
+        cluster.awaitOwnWrites();
     }
 
     /**
      * Takes snapshots until the journal no longer contains the given command. One snapshot may not be enough, because
      * trimming deletes only complete segments.
      */
-    private void awaitTrimmed(int id, String command) {
-        Path journal = cluster.directory(id).resolve(ServiceKind.STORE.name()).resolve("log");
+    private void awaitTrimmed(int id, ServiceKind store, String command) {
+        Path journal = cluster.directory(id).resolve(store.name()).resolve("log");
         await("member " + id + " has trimmed " + command)
                 .atMost(MixedCluster.TIMEOUT)
                 .ignoreException(NoSuchFileException.class)

@@ -36,6 +36,7 @@ record Version(String name, List<Path> classPath) {
             "StoreService",
             "HostService",
             "SqlService",
+            "EmbeddedWriter",
             "RangesService");
 
     /** {@return the names of all earlier versions whose jars are kept} */
