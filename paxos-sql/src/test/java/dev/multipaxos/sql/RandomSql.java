@@ -208,8 +208,8 @@ final class RandomSql {
     }
 
     /**
-     * For VALUES with one row, SQLite checks a foreign key before the insert unless the table has triggers, as it has on
-     * the leader. That affects last_insert_rowid() and tables with orphans, so such a row is written as a query.
+     * For VALUES with one row, SQLite checks a foreign key before the insert unless the table has triggers, as it has
+     * on the leader. That affects last_insert_rowid() and tables with orphans, so such a row is written as a query.
      */
     private String rows(int max) {
         List<String> rows = new ArrayList<>();

@@ -259,8 +259,8 @@ class UpgradeIT {
     }
 
     /**
-     * Clients of both versions and the members themselves write throughout. Member 1 is upgraded first, rolled back, and
-     * upgraded last, which switches the SQL database to command format 2.
+     * Clients of both versions and the members themselves write throughout. Member 1 is upgraded first, rolled back,
+     * and upgraded last, which switches the SQL database to command format 2.
      */
     @ParameterizedTest
     @MethodSource("versionsWithServices")
