@@ -677,6 +677,7 @@
                   <random.seeds>20000</random.seeds>
                   <simulation.seeds>2000</simulation.seeds>
                   <network.seeds>100</network.seeds>
+                  <sql.seeds>100</sql.seeds>
                   <determinism.seeds>200</determinism.seeds>
                   <determinism.events>20000</determinism.events>
                   <storage.enumeration>full</storage.enumeration>

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
@@ -108,7 +109,7 @@ class DeferredSlotsTest {
         StorageKeys keys = new StorageKeys() {
             @Override
             public String current() {
-                return current.get();
+                return Objects.requireNonNull(current.get());
             }
 
             @Override

@@ -129,6 +129,10 @@ class SqliteSemanticsTest {
                         INSERT INTO owner(zip) VALUES('a');
                         UPDATE owner SET id = 99 WHERE zip = 'a';
                         INSERT OR IGNORE INTO owner(zip) VALUES('a')"""),
+                Named.of("a table that is named like a pragma function", """
+                        CREATE TABLE pragma_index_list(a UNIQUE);
+                        INSERT INTO pragma_index_list VALUES(1);
+                        REPLACE INTO pragma_index_list VALUES(1)"""),
                 Named.of("savepoints around schema changes", """
                         SAVEPOINT outer_one;
                         CREATE TABLE s(a, b AS (a * 2) STORED, c AS (a + 1));

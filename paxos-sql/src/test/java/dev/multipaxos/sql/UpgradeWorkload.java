@@ -81,7 +81,7 @@ final class UpgradeWorkload extends CertifiedWorkload {
     private void addBatch(SplittableRandom random) {
         long id = ++lastId;
         // Clients have many commands in flight, so other batches may be applied before this one arrives.
-        long base = appliedByBase.size() + random.nextInt(1 + random.nextInt(8));
+        long base = (long) appliedByBase.size() + random.nextInt(1 + random.nextInt(8));
         ByteString effects = effects(base, id, random);
         int chunks = random.nextBoolean() ? 0 : 1 + random.nextInt(2);
         int bytes = effects.size() / (chunks + 1);
@@ -101,7 +101,7 @@ final class UpgradeWorkload extends CertifiedWorkload {
 
     /** Changes a random row, and stores the batch's id in the row with rowid 0. */
     private static ByteString effects(long base, long id, SplittableRandom random) {
-        long rowid = 1 + random.nextInt(KEYS);
+        long rowid = 1L + random.nextInt(KEYS);
         Effect change = random.nextInt(3) == 0
                 ? Effect.newBuilder()
                         .setDelete(Row.newBuilder().addCells(Cells.of(rowid)))

@@ -52,9 +52,9 @@ final class CaptureTriggers {
     /** {@return the name of the temporary table for the versions of rows; null if the table needs none} */
     static @Nullable String versionsTable(StatementCache statements, TableShape shape, int id) throws SQLException {
         Cell computed = statements.value(
-                "SELECT 1 FROM pragma_index_list(?1, 'main') list, pragma_index_xinfo(list.name, 'main') part"
+                "SELECT 1 FROM temp.pragma_index_list(?1, 'main') list, pragma_index_xinfo(list.name, 'main') part"
                         + " WHERE list.\"unique\" AND part.key AND (part.cid = -2"
-                        + " OR part.cid IN (SELECT cid FROM pragma_table_xinfo(?1, 'main') WHERE hidden))",
+                        + " OR part.cid IN (SELECT cid FROM temp.pragma_table_xinfo(?1, 'main') WHERE hidden))",
                 Cells.of(shape.name()));
         return computed.hasInteger() ? ParsedStatement.RESERVED + id + "_versions" : null;
     }
@@ -130,7 +130,7 @@ final class CaptureTriggers {
         String from = " FROM " + shape.qualified() + (shape.name().equalsIgnoreCase("new") ? " AS paxos_row" : "");
         StringBuilder body = new StringBuilder();
         for (Row index : statements.rows(
-                "SELECT name FROM pragma_index_list(?, 'main') WHERE \"unique\"", Cells.of(shape.name()))) {
+                "SELECT name FROM temp.pragma_index_list(?, 'main') WHERE \"unique\"", Cells.of(shape.name()))) {
             body.append(mark(""))
                     .append(from)
                     .append(" WHERE ")
@@ -149,7 +149,7 @@ final class CaptureTriggers {
                 .map(value -> value.getValue() + " AS " + SqlText.quoted(value.getKey()))
                 .collect(Collectors.joining(","));
         List<String> conditions = new ArrayList<>();
-        for (Row part : statements.rows("SELECT name, coll FROM pragma_index_xinfo(?, 'main') WHERE key", index)) {
+        for (Row part : statements.rows("SELECT name, coll FROM temp.pragma_index_xinfo(?, 'main') WHERE key", index)) {
             String collation = " COLLATE " + SqlText.quoted(part.getCells(1).getText());
             String column = part.getCells(0).getText();
             if (text == null || part.getCells(0).hasText()) {
@@ -172,7 +172,7 @@ final class CaptureTriggers {
     private Map<String, String> newValues() throws SQLException {
         Map<String, String> values = new LinkedHashMap<>();
         for (Row column : statements.rows(
-                "SELECT name, iif(\"notnull\", dflt_value, NULL) FROM pragma_table_xinfo(?, 'main')",
+                "SELECT name, iif(\"notnull\", dflt_value, NULL) FROM temp.pragma_table_xinfo(?, 'main')",
                 Cells.of(shape.name()))) {
             String value = "new." + SqlText.quoted(column.getCells(0).getText());
             String fallback = column.getCells(1).getText();

@@ -48,7 +48,8 @@ final class Catalog {
                     text(row.getCells(3)),
                     sql.equals(Cells.NULL) ? null : text(sql)));
         }
-        countsChanges = entries.stream().anyMatch(entry -> entry.sql() != null && countsChanges(entry.sql()));
+        countsChanges =
+                entries.stream().anyMatch(entry -> entry.sql() != null && ParsedStatement.countsChanges(entry.sql()));
         hasSequences = hasTable("sqlite_sequence");
         hasDeferredKeys = entries.stream()
                 .anyMatch(entry ->
@@ -75,10 +76,6 @@ final class Catalog {
     /** {@return whether a default, trigger or view may call changes()} */
     boolean countsChanges() {
         return countsChanges;
-    }
-
-    static boolean countsChanges(String sql) {
-        return SqlText.folded(sql).contains("changes");
     }
 
     /** {@return whether a trigger or constraint can stop a statement without undoing it} */

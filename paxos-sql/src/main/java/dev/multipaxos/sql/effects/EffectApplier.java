@@ -242,7 +242,7 @@ public final class EffectApplier {
             statements.run("DELETE FROM main.sqlite_sequence");
             statements.run(
                     "INSERT INTO main.sqlite_sequence(rowid, name, seq)"
-                            + " SELECT value ->> 0, value ->> 1, value ->> 2 FROM json_each(?)",
+                            + " SELECT value ->> 0, value ->> 1, value ->> 2 FROM temp.json_each(?)",
                     Cells.of(json));
         }
     }

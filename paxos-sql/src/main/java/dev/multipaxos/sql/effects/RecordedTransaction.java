@@ -175,7 +175,7 @@ public final class RecordedTransaction {
             }
         }
         if (kind.changesRows()) {
-            long changed = statements.database().changes();
+            long changed = workspace.changes();
             result.setChanged(statement.getQuery() && !statement.getAnyResult() ? 0 : changed);
         }
         if (kind == Kind.INSERT && statement.getAnyResult()) {

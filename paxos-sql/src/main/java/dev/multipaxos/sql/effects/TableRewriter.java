@@ -35,7 +35,7 @@ final class TableRewriter {
         editor = new SchemaEditor(statements);
         name = Cells.of(table);
         qualified = "main." + SqlText.quoted(table);
-        for (Row column : statements.rows("SELECT name, pk, hidden FROM pragma_table_xinfo(?, 'main')", name)) {
+        for (Row column : statements.rows("SELECT name, pk, hidden FROM temp.pragma_table_xinfo(?, 'main')", name)) {
             String quoted = SqlText.quoted(column.getCells(0).getText());
             foldedNames.add(SqlText.folded(column.getCells(0).getText()));
             if (column.getCells(1).getInteger() > 0) {
@@ -53,7 +53,7 @@ final class TableRewriter {
      */
     void run() throws SQLException {
         // The index of a primary key includes the rowid, as column -1, only if the rowid is hidden.
-        String hiddenRowid = "SELECT 1 FROM pragma_index_list(?, 'main') AS i, pragma_index_xinfo(i.name, 'main')"
+        String hiddenRowid = "SELECT 1 FROM temp.pragma_index_list(?, 'main') AS i, pragma_index_xinfo(i.name, 'main')"
                 + " WHERE origin = 'pk' AND cid = -1";
         if (!statements.value(hiddenRowid, name).hasInteger()) {
             return;
@@ -77,8 +77,8 @@ final class TableRewriter {
 
     private String plainKey() throws SQLException {
         StringJoiner key = new StringJoiner(",", "(", ")");
-        for (Row part :
-                statements.rows("SELECT name, coll, \"desc\" FROM pragma_index_xinfo(?, 'main') WHERE key", name)) {
+        for (Row part : statements.rows(
+                "SELECT name, coll, \"desc\" FROM temp.pragma_index_xinfo(?, 'main') WHERE key", name)) {
             key.add("c" + stored.indexOf(SqlText.quoted(part.getCells(0).getText()))
                     + " COLLATE " + SqlText.quoted(part.getCells(1).getText())
                     + (part.getCells(2).getInteger() == 0 ? "" : " DESC"));

@@ -40,7 +40,7 @@ final class TableShape {
         Cell table = Cells.of(name);
         Set<String> taken = new HashSet<>();
         String primaryKey = null;
-        for (Row row : statements.rows("SELECT name, pk, hidden FROM pragma_table_xinfo(?, 'main')", table)) {
+        for (Row row : statements.rows("SELECT name, pk, hidden FROM temp.pragma_table_xinfo(?, 'main')", table)) {
             String column = row.getCells(0).getText();
             taken.add(SqlText.folded(column));
             primaryKey = row.getCells(1).getInteger() > 0 ? column : primaryKey;
@@ -52,8 +52,8 @@ final class TableShape {
             throw new SQLiteException("no such table: " + name, SQLiteErrorCode.SQLITE_ERROR);
         }
         // For a table without rowid, this pragma describes the primary key.
-        for (Row row :
-                statements.rows("SELECT name, coll, \"desc\" FROM pragma_index_xinfo(?, 'main') WHERE key", table)) {
+        for (Row row : statements.rows(
+                "SELECT name, coll, \"desc\" FROM temp.pragma_index_xinfo(?, 'main') WHERE key", table)) {
             key.add(SqlText.quoted(row.getCells(0).getText()));
             collations.add(" COLLATE " + SqlText.quoted(row.getCells(1).getText()));
             order.add(key.get(order.size())
@@ -64,7 +64,7 @@ final class TableShape {
         hasHiddenRowid = hasRowid
                 && (primaryKey == null
                         || statements
-                                .value("SELECT 1 FROM pragma_index_list(?, 'main') WHERE origin = 'pk'", table)
+                                .value("SELECT 1 FROM temp.pragma_index_list(?, 'main') WHERE origin = 'pk'", table)
                                 .hasInteger());
         if (hasHiddenRowid) {
             key.add(rowidName(taken));

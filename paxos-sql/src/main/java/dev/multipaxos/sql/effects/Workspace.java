@@ -155,6 +155,10 @@ public final class Workspace implements AutoCloseable {
         return settings;
     }
 
+    long changes() {
+        return changes;
+    }
+
     void setChanges(long count) {
         changes = count;
     }
@@ -166,7 +170,7 @@ public final class Workspace implements AutoCloseable {
     void restoreChanges(ParsedStatement statement) throws SQLException {
         if ((statement.kind() == ParsedStatement.Kind.DROP_TABLE // This sets the value only in some cases.
                         || catalog().countsChanges()
-                        || Catalog.countsChanges(statement.text()))
+                        || statement.countsChanges())
                 && statements.database().changes() != changes) {
             guard.setChanges(changes, lastRowid);
         }

@@ -268,7 +268,8 @@ public final class SqlStateMachine
 
     @Override
     public void checkMayBlock() {
-        if (APPLY_THREAD.matcher(Thread.currentThread().getName()).matches()) {
+        String thread = Thread.currentThread().getName();
+        if (thread.endsWith("-apply") && APPLY_THREAD.matcher(thread).matches()) {
             throw new IllegalStateException("a callback of the node must not wait for a transaction, because the node"
                     + " cannot apply it meanwhile: run the transaction on another thread");
         }

@@ -13,6 +13,7 @@ import org.sqlite.SQLiteLimits;
  * to a command in the log. One thread uses an instance.
  */
 public final class HeapBudget {
+    private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
     private static final int SQLITE_VALUE_BYTES = 1_000_000_000; // SQLite's default limit
     private static final int CELL_BYTES = 80; // for the objects around a value
     private static final int ROW_BYTES = 100;
@@ -24,7 +25,7 @@ public final class HeapBudget {
     private long bytes;
 
     public HeapBudget() {
-        this(Runtime.getRuntime().maxMemory(), SQLITE_VALUE_BYTES);
+        this(HEAP_BYTES, SQLITE_VALUE_BYTES);
     }
 
     public HeapBudget(long heapBytes, int valueBytes) {

@@ -18,8 +18,19 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param name the savepoint, pragma or table that the statement names, where its kind has one; otherwise empty
  * @param value the value that a pragma sets; otherwise empty
  * @param isVolatile whether running the statement again on the same rows may give another result
+ * @param countsChanges whether the statement may call changes()
  */
-public record ParsedStatement(Kind kind, String text, String name, String value, boolean isVolatile) {
+public record ParsedStatement(
+        Kind kind, String text, String name, String value, boolean isVolatile, boolean countsChanges) {
+
+    ParsedStatement(Kind kind, String text, String name, String value, boolean isVolatile) {
+        this(kind, text, name, value, isVolatile, countsChanges(text));
+    }
+
+    /** {@return whether a text may call changes()} */
+    public static boolean countsChanges(String sql) {
+        return SqlText.folded(sql).contains("changes");
+    }
 
     /** The prefix of the names that are reserved for the library. */
     public static final String RESERVED = "paxos_";
