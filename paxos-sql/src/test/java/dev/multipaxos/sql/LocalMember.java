@@ -70,6 +70,7 @@ public final class LocalMember implements AutoCloseable {
     private final List<Entry> entries = new ArrayList<>();
     private final boolean lost;
     private volatile long slot;
+    private volatile boolean readsCatchUp;
     private volatile int commandBytesMax = 1 << 20;
     private volatile Function<Request, CompletableFuture<Answer>> proposer = this::propose;
     private volatile @Nullable Throwable stopped; // why applying a proposed command failed
@@ -195,6 +196,11 @@ public final class LocalMember implements AutoCloseable {
 
     public Sessions sessions() {
         return sessions;
+    }
+
+    /** Makes linearizable reads apply the whole log first, as they do on a node. */
+    public void makeReadsCatchUp() {
+        readsCatchUp = true;
     }
 
     /** Sets the size above which a batch is split into chunks. */
@@ -342,7 +348,12 @@ public final class LocalMember implements AutoCloseable {
 
         @Override
         public <T> CompletableFuture<T> read(Consistency consistency, Supplier<T> query) {
-            return onApplyThread(query);
+            return onApplyThread(() -> {
+                if (readsCatchUp && consistency != Consistency.LOCAL) {
+                    catchUp();
+                }
+                return query.get();
+            });
         }
 
         /** Only a member that has stopped calls another leader. This exception ends the session's retries. */

@@ -44,6 +44,7 @@ class WriteLockTest {
     private static Session transaction(SqlDatabase database) {
         Session session = database.sessions().open();
         session.setAutoCommit(false);
+        session.setLockTimeout(Duration.ofMinutes(10));
         return session;
     }
 

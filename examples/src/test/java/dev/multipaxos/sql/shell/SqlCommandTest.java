@@ -88,6 +88,14 @@ class SqlCommandTest {
     }
 
     @Test
+    void an_argument_that_java_could_not_decode_is_refused() {
+        Output output = run("", false, server.address(), "SELECT 'caf\uFFFD'");
+
+        assertThat(output.code()).isNotZero();
+        assertThat(output.err()).contains("LC_ALL=C.UTF-8");
+    }
+
+    @Test
     void rows_are_printed_as_a_table_or_as_csv() {
         String query =
                 "SELECT 12000000.5 AS amount, 'a,\"b\"' || char(10) AS text, NULL AS absent, '' AS empty, x'0f' AS b";

@@ -14,9 +14,11 @@ import dev.multipaxos.sql.sqlite.SqlFailure;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +40,7 @@ final class BatchBuilder {
     private final Timeouts timeouts;
     private final LockQueue queue;
     private final BooleanSupplier preempted;
+    private final LongFunction<CompletableFuture<Boolean>> isLastBatch;
     private final Consumer<OpenBatch> complete;
 
     private @Nullable Workspace workspace;
@@ -48,6 +51,7 @@ final class BatchBuilder {
      * Creates a builder.
      *
      * @param preempted whether the running transaction must give up the database
+     * @param isLastBatch finds out from a quorum whether no later batch has been chosen
      * @param complete receives each batch that has transactions
      */
     BatchBuilder(
@@ -55,11 +59,13 @@ final class BatchBuilder {
             Timeouts timeouts,
             LockQueue queue,
             BooleanSupplier preempted,
+            LongFunction<CompletableFuture<Boolean>> isLastBatch,
             Consumer<OpenBatch> complete) {
         this.directory = directory;
         this.timeouts = timeouts;
         this.queue = queue;
         this.preempted = preempted;
+        this.isLastBatch = isLastBatch;
         this.complete = complete;
     }
 
@@ -254,8 +260,19 @@ final class BatchBuilder {
             transaction.completedSteps++;
             transaction.pending = null;
             transaction.lastActiveNanos = System.nanoTime();
-            step.respond(response.build());
+            if (response.hasFailure()) {
+                respondIfCurrent(step, response.build());
+            } else {
+                step.respond(response.build());
+            }
         }
+    }
+
+    /** The caller may act on an error without ever committing, so a deposed leader must not report one. */
+    private void respondIfCurrent(Step step, Response failure) {
+        CompletableFuture<?> unused = isLastBatch
+                .apply(Objects.requireNonNull(batch).base)
+                .whenComplete((isLast, error) -> step.respond(error == null && isLast ? failure : Step.LOST));
     }
 
     private static void remember(Transaction transaction, Write write, Response.Builder response) {

@@ -68,7 +68,7 @@ public final class Sequencer implements AutoCloseable {
 
     public Sequencer(Path directory, Timeouts timeouts) {
         queue = new LockQueue(timeouts);
-        builder = new BatchBuilder(directory, timeouts, queue, this::mustYield, this::propose);
+        builder = new BatchBuilder(directory, timeouts, queue, this::mustYield, this::isLastBatch, this::propose);
         thread.setDaemon(true);
     }
 
@@ -213,6 +213,13 @@ public final class Sequencer implements AutoCloseable {
                 LockSupport.unpark(thread);
             }
         });
+    }
+
+    private CompletableFuture<Boolean> isLastBatch(long batch) {
+        return Objects.requireNonNull(cluster)
+                .read(
+                        Consistency.LINEARIZABLE,
+                        () -> Objects.requireNonNull(database).batch() == batch);
     }
 
     private void propose(OpenBatch batch) {

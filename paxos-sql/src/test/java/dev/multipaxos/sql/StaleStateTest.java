@@ -1,0 +1,87 @@
+package dev.multipaxos.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Result;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.session.Session;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Errors count as results: a caller must not get one, or commit after one, that rests on an outdated state. */
+class StaleStateTest {
+    private final List<List<Request>> log = new ArrayList<>();
+    private LocalMember deposed;
+    private LocalMember successor;
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws IOException {
+        deposed = LocalMember.upgraded(directory.resolve("deposed"), log);
+        deposed.migrate("1", "CREATE TABLE t(n UNIQUE); INSERT INTO t VALUES(1)");
+        successor = LocalMember.upgraded(directory.resolve("successor"), log);
+    }
+
+    @AfterEach
+    void stop() {
+        deposed.close();
+        successor.close();
+    }
+
+    private static Statement statement(String sql) {
+        return Statement.newBuilder().setSql(sql).setAnyResult(true).build();
+    }
+
+    private static Result run(Session session, String sql) {
+        return session.execute(statement(sql), 0).toResult();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ABORT", "ROLLBACK"})
+    void a_deposed_leader_does_not_report_a_conflict_with_a_row_that_its_successor_has_deleted(String resolution) {
+        successor.transact(sql -> sql.update("DELETE FROM t"));
+        deposed.makeReadsCatchUp();
+        try (Session session = deposed.sessions().open()) {
+            session.setAutoCommit(false);
+            assertThat(run(session, "INSERT OR " + resolution + " INTO t VALUES(1)")
+                            .getChanged())
+                    .isEqualTo(1);
+            session.commit();
+        }
+        assertThat(deposed.query("SELECT * FROM t")).hasSize(1);
+    }
+
+    @Test
+    void a_deferred_transaction_conflicts_if_a_query_that_failed_would_now_succeed() {
+        try (Session session = successor.sessions().open()) {
+            session.setAutoCommit(false);
+            session.setDeferred(true);
+            assertThatThrownBy(() -> run(session, "SELECT * FROM later")).hasMessageContaining("no such table");
+            successor.migrate("2", "CREATE TABLE later(n)");
+            assertThatThrownBy(() -> run(session, "INSERT INTO t VALUES(2)")).hasMessageContaining("has changed");
+        }
+    }
+
+    @Test
+    void the_last_rowid_includes_the_inserts_before_a_failed_statement() {
+        try (Session session = successor.sessions().open()) {
+            List<Statement> inserts =
+                    List.of(statement("INSERT INTO t VALUES(2)"), statement("INSERT INTO t VALUES(1)"));
+            assertThatThrownBy(() -> session.executeAll(inserts)).hasMessageContaining("UNIQUE");
+            assertThat(run(session, "SELECT last_insert_rowid()")
+                            .getRows(0)
+                            .getCells(0)
+                            .getInteger())
+                    .isEqualTo(2);
+        }
+    }
+}
