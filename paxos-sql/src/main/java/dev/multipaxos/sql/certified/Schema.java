@@ -47,7 +47,7 @@ record Schema(long number, List<Table> tables) {
         }
         Map<String, Integer> numbers = new HashMap<>();
         for (int i = 0; i < names.size(); i++) {
-            numbers.put(folded(names.get(i)), i);
+            numbers.put(SqlText.folded(names.get(i)), i);
         }
         List<List<Integer>> followers = followers(connection, names, numbers, ForeignKey::actsOnDelete);
         List<List<Integer>> cascades = followers(connection, names, numbers, ForeignKey::cascadesOnDelete);
@@ -59,7 +59,8 @@ record Schema(long number, List<Table> tables) {
     }
 
     private static boolean isOfApplication(String name) {
-        return !folded(name).startsWith("sqlite_") && !folded(name).startsWith(RESERVED);
+        return !SqlText.folded(name).startsWith("sqlite_")
+                && !SqlText.folded(name).startsWith(RESERVED);
     }
 
     private static Table table(
@@ -161,7 +162,7 @@ record Schema(long number, List<Table> tables) {
         names.forEach(name -> direct.add(new ArrayList<>()));
         for (int child = 0; child < names.size(); child++) {
             for (ForeignKey foreign : foreignKeys(connection, names.get(child))) {
-                Integer parent = numbers.get(folded(foreign.parent()));
+                Integer parent = numbers.get(SqlText.folded(foreign.parent()));
                 if (parent != null && acts.test(foreign)) {
                     direct.get(parent).add(child);
                 }
@@ -213,21 +214,9 @@ record Schema(long number, List<Table> tables) {
     @Nullable
     Table table(String name) {
         return tables.stream()
-                .filter(table -> folded(table.name()).equals(folded(name)))
+                .filter(table -> SqlText.folded(table.name()).equals(SqlText.folded(name)))
                 .findFirst()
                 .orElse(null);
-    }
-
-    /** Folds case as SQLite does for names: only the ASCII letters A to Z. */
-    private static String folded(String name) {
-        StringBuilder folded = new StringBuilder(name);
-        for (int i = 0; i < name.length(); i++) {
-            char c = name.charAt(i);
-            if (c >= 'A' && c <= 'Z') {
-                folded.setCharAt(i, (char) (c + 'a' - 'A'));
-            }
-        }
-        return folded.toString();
     }
 
     /**

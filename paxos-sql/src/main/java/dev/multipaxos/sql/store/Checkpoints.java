@@ -156,7 +156,7 @@ public final class Checkpoints {
     public void truncate(Connection writer) {
         isLong = false;
         try {
-            // Much may have been committed since the last checkpoint. If that goes on, writes are faster than the disk.
+            // Let the background thread copy a large backlog first. After several deferrals, truncate anyway.
             if (pagesLeft(writer, "NOOP") >= PAGES_LEFT && deferrals++ < DEFERRALS_MAX) {
                 LockSupport.unpark(thread);
                 return;
