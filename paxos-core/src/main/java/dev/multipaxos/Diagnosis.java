@@ -11,8 +11,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives a node's health from the node's status. The health consists of the current problems and advice for the
- * operator.
+ * Derives the health of a node or a host from its status. The health consists of the current problems and advice for
+ * the operator. A host gets the checks of a node, which read its {@link HostStatus#catalog}, and those of {@link
+ * HostDiagnosis}.
  */
 final class Diagnosis {
 
@@ -35,14 +36,26 @@ final class Diagnosis {
     private static final int BUSY_PERCENT = 90;
 
     private final NodeStatus status;
+    private final @Nullable HostStatus host;
+    private final String noun;
     private final List<Problem> problems = new ArrayList<>();
 
-    private Diagnosis(NodeStatus status) {
+    private Diagnosis(NodeStatus status, @Nullable HostStatus host) {
         this.status = status;
+        this.host = host;
+        this.noun = host == null ? "node" : "host";
     }
 
     static NodeHealth of(NodeStatus status) {
-        Diagnosis diagnosis = new Diagnosis(status);
+        return of(new Diagnosis(status, null));
+    }
+
+    static NodeHealth of(HostStatus status) {
+        return of(new Diagnosis(status.catalog(), status));
+    }
+
+    private static NodeHealth of(Diagnosis diagnosis) {
+        NodeStatus status = diagnosis.status;
         if (status.role() == NodeStatus.Role.STOPPED) {
             diagnosis.reportStop(status.failure());
         } else {
@@ -50,6 +63,9 @@ final class Diagnosis {
             diagnosis.checkDisk();
             diagnosis.checkApplyProgress();
             diagnosis.checkLoad();
+            if (diagnosis.host != null) {
+                diagnosis.problems.addAll(HostDiagnosis.of(diagnosis.host));
+            }
             diagnosis.problems.addAll(status.security().problems());
         }
         diagnosis.problems.sort(
@@ -63,11 +79,11 @@ final class Diagnosis {
 
     private void reportStop(@Nullable Throwable failure) {
         if (failure == null) {
-            add(Reason.STOPPED, "the node was closed", "Start a new node if this was not intended");
+            add(Reason.STOPPED, "the " + noun + " was closed", "Start a new " + noun + " if this was not intended");
         } else {
             add(
                     Reason.STOPPED,
-                    "the node has stopped: " + failure,
+                    "the " + noun + " has stopped: " + failure,
                     "Fix the cause and restart the process; docs/guide/errors.md lists the causes");
         }
     }
@@ -77,21 +93,25 @@ final class Diagnosis {
         if (!awaited.isEmpty()) {
             add(
                     Reason.AWAITS_FOUNDERS,
-                    "the node is bootstrapping and needs more than half of the other initial members to be"
-                            + " running; it is waiting for nodes " + awaited,
-                    "Start those nodes with the same list of members");
+                    "the " + noun + " is bootstrapping and needs more than half of the other initial members to be"
+                            + " running; it is waiting for " + noun + "s " + awaited,
+                    "Start those " + noun + "s with the same list of members");
         } else if (status.leader() == 0) {
             List<Integer> away = status.membership().members().stream()
                     .filter(Predicate.not(status.peers().connected()::contains))
                     .filter(node -> node != status.node())
                     .toList();
+            boolean servesGroups = host != null && host.groups() > host.leaderless() + host.opening() + host.stopped();
+            String what = servesGroups
+                    ? "the catalog has no leader, so no group can be created, moved or removed"
+                    : "no leader is known";
             add(
-                    Reason.NO_LEADER,
-                    "no leader is known" + (away.isEmpty() ? "" : ", and nodes " + away + " are unreachable"),
+                    servesGroups ? Reason.CATALOG_NO_LEADER : Reason.NO_LEADER,
+                    what + (away.isEmpty() ? "" : ", and " + noun + "s " + away + " are unreachable"),
                     away.isEmpty()
                             ? "An election may be in progress; if the problem persists, compare which"
                                     + " peers each member can reach"
-                            : "Start those nodes, or check the network and search the log for refused"
+                            : "Start those " + noun + "s, or check the network and search the log for refused"
                                     + " connections");
         }
     }
@@ -104,7 +124,7 @@ final class Diagnosis {
                     disk.isFull() ? Reason.DISK_FULL : Reason.DISK_LOW,
                     "the disk has only " + disk.usableBytes() + " bytes of free space"
                             + (disk.reason().isEmpty() ? "" : " (" + disk.reason() + ")"),
-                    "Free up space or enlarge the volume; the node recovers automatically");
+                    "Free up space or enlarge the volume; the " + noun + " recovers automatically");
         }
         if (storage.writing().compareTo(WRITE_MAX) >= 0) {
             add(
@@ -117,21 +137,23 @@ final class Diagnosis {
     private void checkApplyProgress() {
         NodeStatus.Log log = status.log();
         long lag = log.knownUpTo() - log.executedSlot();
+        String replica = host == null ? "the node" : "the host's replica of the catalog";
         if (log.rebuilding()) {
             add(
                     Reason.REBUILDING,
-                    "the node has lost a part of its log or its snapshot, and is fetching that data from"
+                    replica + " has lost a part of its log or its snapshot, and is fetching that data from"
                             + " other members",
                     "Wait for the rebuild to finish, and check the disk, because a file was corrupted");
         }
         if (log.executing().compareTo(EXECUTION_MAX) >= 0) {
             add(
                     Reason.STATE_MACHINE_HANGS,
-                    "the state machine has not finished any command for "
+                    (host == null ? "the state machine" : replica) + " has not finished any command for "
                             + log.executing().toSeconds() + " s",
-                    "Take a thread dump and inspect the stack of the thread paxos-" + status.node() + "-apply");
+                    "Take a thread dump and inspect the stack of the thread paxos-" + status.node()
+                            + (host == null ? "-apply" : "-catalog"));
         } else if (lag > LAG_MAX) {
-            add(Reason.LAGS, "the node is " + lag + " slots behind other members" + catchUpProgress(), cause(lag));
+            add(Reason.LAGS, replica + " is " + lag + " slots behind other members" + catchUpProgress(), cause(lag));
         }
     }
 
@@ -170,7 +192,7 @@ final class Diagnosis {
                     Reason.BUSY,
                     many
                             ? load.pendingCalls() + " of at most " + load.pendingCallsMax() + " requests are pending"
-                            : "the node holds " + load.memoryBytes() + " of at most " + load.memoryBytesMax()
+                            : "the " + noun + " holds " + load.memoryBytes() + " of at most " + load.memoryBytesMax()
                                     + " bytes in memory",
                     "Reduce the number of concurrent requests; further requests will soon be rejected");
         }

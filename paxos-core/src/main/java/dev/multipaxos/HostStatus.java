@@ -28,6 +28,14 @@ import org.jspecify.annotations.Nullable;
  * @param failure the error that stopped the host, or null if it has not failed
  * @param security the status of the host's certificates and storage encryption keys; {@link SecurityStatus#problems}
  *     returns the related warnings
+ * @param catalog the status of this host as a member of the catalog. The host has one journal, one request budget and
+ *     one connection to each peer, so the parts {@code storage()}, {@code load()}, {@code peers()} and {@code
+ *     security()} describe the whole host. Only {@code load().sessions()} and the other parts describe the catalog
+ * @param backlog the work that the state machines of all groups have yet to do
+ * @param affected one entry for each kind of problem that groups on this host have
+ * @param replicaSets the groups on this host, counted by the set of hosts that runs them
+ * @param placementProblems one human-readable sentence for each way in which the replicas of the cluster are placed
+ *     less safely than requested
  */
 public record HostStatus(
         int host,
@@ -47,7 +55,114 @@ public record HostStatus(
         DiskSpace disk,
         boolean running,
         @Nullable Throwable failure,
-        SecurityStatus security) {
+        SecurityStatus security,
+        NodeStatus catalog,
+        Backlog backlog,
+        List<AffectedGroups> affected,
+        List<ReplicaSet> replicaSets,
+        List<String> placementProblems) {
+
+    /**
+     * The chosen slots that the groups of a host have not applied yet.
+     *
+     * @param slots the number of such slots, in all groups together
+     * @param bytes the size of the commands that have arrived and are waiting for their state machines
+     * @param longest how long the slowest group has been working on slots that it knew to be chosen, in whole seconds
+     */
+    public record Backlog(long slots, long bytes, Duration longest) {
+        /** The backlog of a host whose groups have applied all chosen slots. */
+        public static final Backlog NONE = new Backlog(0, 0, Duration.ZERO);
+    }
+
+    /**
+     * The groups on a host that have the same kind of problem.
+     *
+     * @param reason the kind of problem
+     * @param count the number of groups
+     * @param names the names of up to five of the groups, the worst first
+     * @param example a human-readable description of the first group's problem
+     */
+    public record AffectedGroups(NodeHealth.Reason reason, int count, List<String> names, String example) {
+        /** Copies the list. */
+        public AffectedGroups {
+            names = List.copyOf(names);
+        }
+    }
+
+    /**
+     * The groups on a host that run on the same set of hosts. {@link StopSafety#ofHosts} needs these counts.
+     *
+     * @param hosts the ids of the hosts, in ascending order; for a moving group, the hosts before and after the move
+     * @param groups the number of groups
+     * @param unavailable the number of these groups whose replica on this host is not open, has stopped, has stalled,
+     *     knows no leader or is catching up
+     * @param moving the number of these groups that are moving
+     */
+    public record ReplicaSet(List<Integer> hosts, int groups, int unavailable, int moving) {
+        /** Copies the list. */
+        public ReplicaSet {
+            hosts = List.copyOf(hosts);
+        }
+    }
+
+    /** Creates a status without details about groups. The status of the catalog is derived from the arguments. */
+    public HostStatus(
+            int host,
+            List<Integer> hosts,
+            List<Integer> inTouch,
+            int catalogLeader,
+            int groups,
+            int leading,
+            int resting,
+            int opening,
+            int stopped,
+            int moving,
+            int leaderless,
+            Duration leaderlessFor,
+            List<String> hanging,
+            int pendingCalls,
+            DiskSpace disk,
+            boolean running,
+            @Nullable Throwable failure,
+            SecurityStatus security) {
+        this(
+                host,
+                hosts,
+                inTouch,
+                catalogLeader,
+                groups,
+                leading,
+                resting,
+                opening,
+                stopped,
+                moving,
+                leaderless,
+                leaderlessFor,
+                hanging,
+                pendingCalls,
+                disk,
+                running,
+                failure,
+                security,
+                NodeStatus.builder()
+                        .node(host)
+                        .role(
+                                !running
+                                        ? NodeStatus.Role.STOPPED
+                                        : catalogLeader == host ? NodeStatus.Role.LEADER : NodeStatus.Role.FOLLOWER)
+                        .leader(catalogLeader)
+                        .members(hosts, true)
+                        .connected(inTouch)
+                        .pendingCalls(pendingCalls)
+                        .disk(disk)
+                        .failure(failure)
+                        .security(security)
+                        .build(),
+                Backlog.NONE,
+                List.of(),
+                List.of(),
+                List.of());
+    }
 
     /** Creates the status of a host without certificates and keys. */
     public HostStatus(
@@ -87,5 +202,53 @@ public record HostStatus(
                 running,
                 failure,
                 SecurityStatus.NONE);
+    }
+
+    /**
+     * {@return the host's health, with its problems and advice} A problem of individual groups is a warning: the host
+     * stays ready, because it serves its other groups. A quiescent group is healthy.
+     */
+    public NodeHealth health() {
+        return Diagnosis.of(this);
+    }
+
+    /** {@return the ids of the other hosts that this host cannot reach, in ascending order} */
+    public List<Integer> unreachable() {
+        return hosts.stream()
+                .filter(other -> other != host && !inTouch.contains(other))
+                .toList();
+    }
+
+    /**
+     * {@return a copy for readers who may not see individual groups} The copy has all counts, but no names of groups
+     * and no descriptions of their failures.
+     */
+    public HostStatus withoutGroupNames() {
+        return new HostStatus(
+                host,
+                hosts,
+                inTouch,
+                catalogLeader,
+                groups,
+                leading,
+                resting,
+                opening,
+                stopped,
+                moving,
+                leaderless,
+                leaderlessFor,
+                List.of(),
+                pendingCalls,
+                disk,
+                running,
+                failure,
+                security,
+                catalog,
+                backlog,
+                affected.stream()
+                        .map(some -> new AffectedGroups(some.reason(), some.count(), List.of(), ""))
+                        .toList(),
+                replicaSets,
+                placementProblems);
     }
 }

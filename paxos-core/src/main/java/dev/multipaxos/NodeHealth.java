@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The health of a node, as returned by {@link NodeStatus#health}. It lists the node's problems, each with a cause and
- * advice. The string form is one human-readable line whose wording may change.
+ * The health of a node or a host, as returned by {@link NodeStatus#health} and {@link HostStatus#health}. It lists the
+ * problems, each with a cause and advice. The string form is one human-readable line whose wording may change.
  *
  * <p>Use {@link #isReady} for a readiness probe and {@link #isLive} for a liveness probe. Liveness never depends on
  * other members, because restarting a node whose peers are down would make the outage worse.
@@ -21,13 +21,16 @@ public final class NodeHealth {
          * NodeStatus.Members#awaitedFounders}.
          */
         AWAITS_FOUNDERS(true),
-        /** The node knows no leader. */
+        /** The node knows no leader. A host has this problem if it knows no leader of the catalog or of any group. */
         NO_LEADER(true),
         /** The disk is full, so the node accepts no commands. */
         DISK_FULL(true),
         /** A write to the disk has stalled. */
         DISK_HANGS(true),
-        /** The state machine, or a callback that runs on the state machine's thread, has stalled. */
+        /**
+         * The state machine, or a callback that runs on the state machine's thread, has stalled. A host has this
+         * problem if stalled state machines occupy all of its apply threads.
+         */
         STATE_MACHINE_HANGS(true),
         /** The node has lost a part of its log or its snapshot, and is fetching the lost data from its peers. */
         REBUILDING(true),
@@ -51,7 +54,27 @@ public final class NodeHealth {
         /** An encryption key is configured, but some files in the data directory are still in clear text. */
         UNENCRYPTED_FILES(false),
         /** Some files in the data directory still need an encryption key other than the current key. */
-        OLD_KEY_IN_USE(false);
+        OLD_KEY_IN_USE(false),
+        /** The host has restarted, and is still opening the groups that its journal contains. */
+        GROUPS_OPENING(true),
+        /** The host knows no leader of the catalog. Groups keep serving, but cannot be created, moved or removed. */
+        CATALOG_NO_LEADER(false),
+        /** The host cannot reach some of the other hosts. */
+        HOSTS_UNREACHABLE(false),
+        /** Some groups have stopped on this host because of a failure. */
+        GROUPS_STOPPED(false),
+        /** The host has known no leader of some groups for five seconds. */
+        GROUPS_LEADERLESS(false),
+        /** The state machines of some groups have stalled, or the groups have not opened within a minute. */
+        GROUPS_HANGING(false),
+        /** Some groups on this host are ten seconds or 10,000 slots behind their other replicas. */
+        GROUPS_LAGGING(false),
+        /** Some groups have fewer reachable replicas than they should have. */
+        GROUPS_UNDER_REPLICATED(false),
+        /** Some groups have been moving for ten minutes, or for one minute to a host that is unreachable. */
+        MOVES_STUCK(false),
+        /** The replicas are placed less safely than requested; see {@link HostStatus#placementProblems}. */
+        UNSAFE_PLACEMENT(false);
 
         private final boolean keepsFromWork;
 
@@ -76,6 +99,23 @@ public final class NodeHealth {
                     || this == CERTIFICATE_EXPIRING
                     || this == UNENCRYPTED_FILES
                     || this == OLD_KEY_IN_USE;
+        }
+
+        /** {@return whether only a {@link PaxosHost} can have this problem} */
+        public boolean isHostOnly() {
+            return switch (this) {
+                case GROUPS_OPENING,
+                        CATALOG_NO_LEADER,
+                        HOSTS_UNREACHABLE,
+                        GROUPS_STOPPED,
+                        GROUPS_LEADERLESS,
+                        GROUPS_HANGING,
+                        GROUPS_LAGGING,
+                        GROUPS_UNDER_REPLICATED,
+                        MOVES_STUCK,
+                        UNSAFE_PLACEMENT -> true;
+                default -> false;
+            };
         }
 
         /** {@return whether a restart would now fail, or would leave the node unable to connect to its peers} */

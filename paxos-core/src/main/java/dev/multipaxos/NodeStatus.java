@@ -347,6 +347,52 @@ public final class NodeStatus extends NodeStatusProperties {
         return new NodeStatusBuilder();
     }
 
+    /** {@return a builder that starts with the values of this status} */
+    public NodeStatusBuilder toBuilder() {
+        return builder()
+                .node(node())
+                .group(group())
+                .role(role())
+                .leader(leader())
+                .ballot(ballot())
+                .port(port())
+                .failure(failure())
+                .chosenUpTo(log().chosenUpTo())
+                .knownUpTo(log().knownUpTo())
+                .executedSlot(log().executedSlot())
+                .clearedUpTo(log().clearedUpTo())
+                .waitingBytes(log().waitingBytes())
+                .executing(log().executing())
+                .logTime(log().time())
+                .rebuilding(log().rebuilding())
+                .snapshotSlot(snapshot().slot())
+                .snapshotTime(snapshot().time())
+                .transfers(snapshot().transfers())
+                .storageId(storage().id())
+                .bootCount(storage().bootCount())
+                .durablePosition(storage().durablePosition())
+                .disk(storage().disk())
+                .writing(storage().writing())
+                .readsPastCache(storage().readsPastCache())
+                .pendingCalls(load().pendingCalls())
+                .pendingCallsMax(load().pendingCallsMax())
+                .pendingBytes(load().pendingBytes())
+                .memoryBytes(load().memoryBytes())
+                .memoryBytesMax(load().memoryBytesMax())
+                .sessions(load().sessions())
+                .framesDropped(load().framesDropped())
+                .connected(peers().connected())
+                .awaitedFounders(membership().awaitedFounders())
+                .members(membership().members(), membership().isSettled())
+                .zones(membership().zones())
+                .quorums(membership().phase1(), membership().phase2())
+                .version(membership().version())
+                .ownVersion(membership().ownVersion())
+                .valueBytes(membership().valueBytes())
+                .origin(membership().origin())
+                .security(security());
+    }
+
     /** {@return the node's id} */
     @Override
     public int node() {

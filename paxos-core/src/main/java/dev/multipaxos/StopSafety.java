@@ -40,7 +40,20 @@ public record StopSafety(List<Integer> members, Map<Integer, String> unavailable
      * @return the result
      */
     public static StopSafety of(Collection<NodeStatus> statuses) {
-        return StopSafetyRule.evaluate(statuses);
+        return StopSafetyRule.evaluate(statuses, NodeStatus::health);
+    }
+
+    /**
+     * Evaluates the statuses of hosts that were just collected. A host can be stopped if the catalog meets the four
+     * conditions above, none of the host's groups is moving, and each of its groups keeps a majority of replicas that
+     * are running, know their leader and have caught up. The check is conservative: among the groups that run on the
+     * same hosts, it counts a host only if all of that host's replicas qualify.
+     *
+     * @param statuses the status of each host that responded; the other hosts count as unavailable
+     * @return the result, in which the members are the hosts
+     */
+    public static StopSafety ofHosts(Collection<HostStatus> statuses) {
+        return HostStopSafetyRule.evaluate(statuses);
     }
 
     /** {@return whether it is safe to stop one member, no matter which} */

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +26,8 @@ final class StopSafetyRule {
     private final Map<Integer, NodeStatus> available = new TreeMap<>();
     private final Map<Integer, String> unavailable = new TreeMap<>();
 
-    private StopSafetyRule(NodeStatus furthest, Collection<NodeStatus> statuses) {
+    private StopSafetyRule(
+            NodeStatus furthest, Collection<NodeStatus> statuses, Function<NodeStatus, NodeHealth> health) {
         this.furthest = furthest;
         this.members = furthest.membership().members();
         statuses.stream()
@@ -33,7 +35,7 @@ final class StopSafetyRule {
                 .forEach(status -> responses.put(status.node(), status));
         for (int member : members) {
             NodeStatus status = responses.get(member);
-            String reason = status == null ? "it does not respond" : whyUnavailable(status);
+            String reason = status == null ? "it does not respond" : whyUnavailable(status, health.apply(status));
             if (reason != null) {
                 unavailable.put(member, reason);
             } else {
@@ -42,15 +44,14 @@ final class StopSafetyRule {
         }
     }
 
-    static StopSafety evaluate(Collection<NodeStatus> statuses) {
+    static StopSafety evaluate(Collection<NodeStatus> statuses, Function<NodeStatus, NodeHealth> health) {
         return statuses.stream()
                 .max(Comparator.comparingLong(status -> status.log().executedSlot()))
-                .map(furthest -> new StopSafetyRule(furthest, statuses).result())
+                .map(furthest -> new StopSafetyRule(furthest, statuses, health).result())
                 .orElseGet(() -> new StopSafety(List.of(), Map.of(), Map.of()));
     }
 
-    private @Nullable String whyUnavailable(NodeStatus status) {
-        NodeHealth health = status.health();
+    private @Nullable String whyUnavailable(NodeStatus status, NodeHealth health) {
         long lag = furthest.log().executedSlot() - status.log().executedSlot();
         if (!health.isReady()) {
             return health.problems().get(0).what();

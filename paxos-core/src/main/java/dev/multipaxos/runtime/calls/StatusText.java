@@ -1,5 +1,10 @@
 package dev.multipaxos.runtime.calls;
 
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.HostStatus;
+import dev.multipaxos.HostStatus.AffectedGroups;
+import dev.multipaxos.HostStatus.ReplicaSet;
+import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.SnapshotTransfer;
@@ -14,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -86,6 +92,57 @@ public final class StatusText {
         return String.join("\n", fields);
     }
 
+    /**
+     * {@return the status of a host as text} The text begins with the status of the host's catalog, so {@link #read}
+     * accepts it too. It has no line per group.
+     */
+    public static String write(HostStatus status) {
+        List<String> fields = new ArrayList<>(List.of(write(status.catalog())));
+        put(fields, "groups", status.groups());
+        put(fields, "leading", status.leading());
+        put(fields, "resting", status.resting());
+        put(fields, "opening", status.opening());
+        put(fields, "stopped", status.stopped());
+        put(fields, "moving", status.moving());
+        put(fields, "leaderless", status.leaderless());
+        put(fields, "leaderlessMillis", status.leaderlessFor().toMillis());
+        status.hanging().forEach(name -> put(fields, "hanging", name));
+        put(fields, "backlogSlots", status.backlog().slots());
+        put(fields, "backlogBytes", status.backlog().bytes());
+        put(fields, "backlogMillis", status.backlog().longest().toMillis());
+        for (AffectedGroups groups : status.affected()) {
+            put(fields, groups.reason() + ".count", groups.count());
+            groups.names().forEach(name -> put(fields, groups.reason() + ".name", name));
+            put(fields, groups.reason() + ".example", groups.example());
+        }
+        status.placementProblems().forEach(problem -> put(fields, "placementProblem", problem));
+        for (ReplicaSet set : status.replicaSets()) {
+            put(
+                    fields,
+                    "replicaSet",
+                    list(set.hosts()) + " " + list(List.of(set.groups(), set.unavailable(), set.moving())));
+        }
+        return String.join("\n", fields);
+    }
+
+    /** {@return the status of a group on a host as text} Of a failure, only its string form is kept. */
+    public static String write(GroupStatus status) {
+        List<String> fields = new ArrayList<>();
+        put(fields, "name", status.name());
+        put(fields, "type", status.type());
+        put(fields, "state", status.state());
+        put(fields, "hosts", list(status.hosts()));
+        put(fields, "moving", status.moving());
+        put(fields, "leader", status.leader());
+        put(fields, "leaderlessNanos", status.leaderless().toNanos());
+        put(fields, "chosenUpTo", status.chosenUpTo());
+        put(fields, "behindSlots", status.behindSlots());
+        put(fields, "slotsPerSecond", status.slotsPerSecond());
+        put(fields, "executingMillis", status.executing().toMillis());
+        put(fields, "failure", Objects.toString(status.failure(), ""));
+        return String.join("\n", fields);
+    }
+
     private static void put(List<String> fields, SecurityStatus security) {
         put(fields, "checkedAtMillis", security.checkedAt().toEpochMilli());
         for (Certificate each : security.tls().certificates()) {
@@ -114,12 +171,118 @@ public final class StatusText {
     }
 
     /**
-     * Parses the output of {@link #write}.
+     * Parses the output of {@link #write(NodeStatus)}.
      *
      * @throws IllegalArgumentException if the text is not a valid status
      */
     public static NodeStatus read(String text) {
+        return node(new Fields(text));
+    }
+
+    /**
+     * {@return whether a status comes from a host}
+     *
+     * @throws IllegalArgumentException if the text is not a valid status
+     */
+    public static boolean isHost(String text) {
+        return !new Fields(text).all("groups").isEmpty();
+    }
+
+    /**
+     * Parses the output of {@link #write(HostStatus)}. Kinds of problems that this library version does not know are
+     * omitted.
+     *
+     * @throws IllegalArgumentException if the text is not a valid status of a host
+     */
+    public static HostStatus readHost(String text) {
         Fields fields = new Fields(text);
+        if (fields.all("groups").isEmpty()) {
+            throw new IllegalArgumentException("the status does not come from a host");
+        }
+        NodeStatus catalog = node(fields);
+        return new HostStatus(
+                catalog.node(),
+                catalog.membership().members(),
+                catalog.peers().connected(),
+                catalog.leader(),
+                (int) fields.number("groups"),
+                (int) fields.number("leading"),
+                (int) fields.number("resting"),
+                (int) fields.number("opening"),
+                (int) fields.number("stopped"),
+                (int) fields.number("moving"),
+                (int) fields.number("leaderless"),
+                Duration.ofMillis(fields.number("leaderlessMillis")),
+                List.copyOf(fields.all("hanging")),
+                catalog.load().pendingCalls(),
+                catalog.storage().disk(),
+                catalog.role() != NodeStatus.Role.STOPPED,
+                null,
+                catalog.security(),
+                catalog,
+                new HostStatus.Backlog(
+                        fields.number("backlogSlots"),
+                        fields.number("backlogBytes"),
+                        Duration.ofMillis(fields.number("backlogMillis"))),
+                Stream.of(NodeHealth.Reason.values())
+                        .map(reason -> new AffectedGroups(
+                                reason,
+                                (int) fields.number(reason + ".count"),
+                                fields.all(reason + ".name"),
+                                fields.text(reason + ".example")))
+                        .filter(groups -> groups.count() > 0)
+                        .toList(),
+                fields.all("replicaSet").stream().map(StatusText::replicaSet).toList(),
+                List.copyOf(fields.all("placementProblem")));
+    }
+
+    private static ReplicaSet replicaSet(String line) {
+        String[] words = words(line, 2);
+        List<Integer> counts = Fields.integers(words[1]);
+        if (counts.size() < 3) {
+            throw new IllegalArgumentException("malformed status line: " + line);
+        }
+        return new ReplicaSet(Fields.integers(words[0]), counts.get(0), counts.get(1), counts.get(2));
+    }
+
+    /**
+     * Parses the output of {@link #write(GroupStatus)}.
+     *
+     * @throws IllegalArgumentException if the text is not a valid status of a group
+     */
+    public static GroupStatus readGroup(String text) {
+        Fields fields = new Fields(text);
+        return new GroupStatus(
+                fields.text("name"),
+                fields.text("type"),
+                GroupStatus.State.valueOf(fields.text("state")),
+                fields.nodes("hosts"),
+                fields.flag("moving"),
+                (int) fields.number("leader"),
+                Duration.ofNanos(fields.number("leaderlessNanos")),
+                fields.number("chosenUpTo"),
+                fields.number("behindSlots"),
+                fields.number("slotsPerSecond"),
+                Duration.ofMillis(fields.number("executingMillis")),
+                fields.text("failure").isEmpty() ? null : new RemoteFailure(fields.text("failure")));
+    }
+
+    /** A failure in another process. Its string form is that of the original exception. */
+    @SuppressWarnings("OverrideThrowableToString")
+    private static final class RemoteFailure extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        RemoteFailure(String text) {
+            super(text, null, false, false);
+        }
+
+        @Override
+        public String toString() {
+            return String.valueOf(getMessage());
+        }
+    }
+
+    private static NodeStatus node(Fields fields) {
         long snapshotMillis = fields.number("snapshotTimeMillis");
         return NodeStatus.builder()
                 .role(NodeStatus.Role.valueOf(fields.text("role")))
@@ -251,7 +414,11 @@ public final class StatusText {
         }
 
         List<Integer> nodes(String name) {
-            return numbers(text(name)).stream().map(Long::intValue).toList();
+            return integers(text(name));
+        }
+
+        static List<Integer> integers(String list) {
+            return numbers(list).stream().map(Long::intValue).toList();
         }
     }
 }

@@ -1,0 +1,79 @@
+package dev.multipaxos;
+
+import dev.multipaxos.HostStatus.AffectedGroups;
+import dev.multipaxos.NodeHealth.Problem;
+import dev.multipaxos.NodeHealth.Reason;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Derives the problems that only a host can have. All groups with the same kind of problem share one entry. */
+final class HostDiagnosis {
+
+    private HostDiagnosis() {}
+
+    static List<Problem> of(HostStatus host) {
+        List<Problem> problems = new ArrayList<>();
+        // Without a catalog leader, the problem that reports the missing leader lists the unreachable hosts.
+        if (host.catalogLeader() != 0 && !host.unreachable().isEmpty()) {
+            problems.add(new Problem(
+                    Reason.HOSTS_UNREACHABLE,
+                    "hosts " + host.unreachable() + " are unreachable",
+                    "Start those hosts or check the network. Retire a host that is permanently lost"));
+        }
+        host.affected().forEach(groups -> problems.add(problem(host.host(), groups)));
+        if (!host.placementProblems().isEmpty()) {
+            problems.add(new Problem(
+                    Reason.UNSAFE_PLACEMENT,
+                    String.join("; ", host.placementProblems()),
+                    "Add hosts, or move the groups; see docs/guide/groups.md"));
+        }
+        return problems;
+    }
+
+    private static Problem problem(int host, AffectedGroups groups) {
+        String threadDump = "Take a thread dump and inspect the stacks of the threads paxos-" + host + "-apply-N";
+        return switch (groups.reason()) {
+            case GROUPS_OPENING ->
+                problem(groups, "still opening after the restart", "Wait until the logs are replayed");
+            case GROUPS_STOPPED ->
+                problem(
+                        groups,
+                        "stopped",
+                        "Fix the cause and restart the host, or rebuild a replica from the other hosts with move("
+                                + host + ", " + host + ")");
+            case GROUPS_LEADERLESS ->
+                problem(
+                        groups,
+                        "without a leader",
+                        "Check that a majority of each group's hosts is reachable, and that the group has not stopped there");
+            case GROUPS_HANGING -> problem(groups, "stalled", threadDump);
+            case STATE_MACHINE_HANGS ->
+                problem(groups, "stalled, and no apply thread is left for the other groups", threadDump);
+            case GROUPS_LAGGING ->
+                problem(
+                        groups,
+                        "lagging",
+                        "Wait if the lag is decreasing; otherwise check the state machine, the disk and the CPU of this host");
+            case GROUPS_UNDER_REPLICATED ->
+                problem(groups, "under-replicated", "Do not stop another host until the missing replicas are back");
+            case MOVES_STUCK ->
+                problem(
+                        groups,
+                        "stuck in a move",
+                        "Start the destination host, or cancel the move. A move also needs a majority of the group and of the catalog");
+            default -> problem(groups, "affected", "See the log of the host");
+        };
+    }
+
+    private static Problem problem(AffectedGroups groups, String state, String advice) {
+        String names = groups.names().stream().map(name -> '"' + name + '"').collect(Collectors.joining(", "));
+        int unnamed = groups.count() - groups.names().size();
+        String what = (groups.count() == 1 ? "1 group is " : groups.count() + " groups are ") + state;
+        if (!names.isEmpty()) {
+            what += ": " + names + (unnamed > 0 ? " and " + unnamed + " more" : "");
+        }
+        String example = (groups.count() == 1 ? " (" : " (the first: ") + groups.example() + ")";
+        return new Problem(groups.reason(), groups.example().isEmpty() ? what : what + example, advice);
+    }
+}

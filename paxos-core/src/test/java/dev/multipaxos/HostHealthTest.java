@@ -1,0 +1,164 @@
+package dev.multipaxos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.multipaxos.HostStatus.AffectedGroups;
+import dev.multipaxos.HostStatus.ReplicaSet;
+import dev.multipaxos.NodeHealth.Problem;
+import dev.multipaxos.NodeHealth.Reason;
+import dev.multipaxos.runtime.calls.StatusText;
+import dev.multipaxos.spi.DiskSpace;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests what is derived from the status of hosts: their health, their text form and whether one can be stopped. */
+class HostHealthTest {
+
+    private static final List<Integer> FIRST = List.of(1, 2, 3);
+
+    /** Describes a host of a healthy cluster that runs 1,000 idle groups on hosts 1 to 3. */
+    private static final class Host {
+        final NodeStatusBuilder catalog;
+        final List<AffectedGroups> affected = new ArrayList<>();
+        List<ReplicaSet> sets;
+        int leaderless;
+
+        Host(int id, int of) {
+            List<Integer> all = IntStream.rangeClosed(1, of).boxed().toList();
+            catalog = NodeStatus.builder()
+                    .node(id)
+                    .leader(1)
+                    .members(all, true)
+                    .quorums(of / 2 + 1, of / 2 + 1)
+                    .connected(all.stream().filter(other -> other != id).toList());
+            sets = id <= 3 ? List.of(new ReplicaSet(FIRST, 1_000, 0, 0)) : List.of();
+        }
+
+        HostStatus status() {
+            NodeStatus node = catalog.build();
+            return new HostStatus(
+                    node.node(),
+                    node.membership().members(),
+                    node.peers().connected(),
+                    node.leader(),
+                    1_000,
+                    300,
+                    1_000,
+                    0,
+                    0,
+                    0,
+                    leaderless,
+                    Duration.ZERO,
+                    List.of("a b"),
+                    node.load().pendingCalls(),
+                    node.storage().disk(),
+                    true,
+                    null,
+                    node.security(),
+                    node,
+                    new HostStatus.Backlog(1, 2, Duration.ofSeconds(3)),
+                    affected,
+                    sets,
+                    List.of());
+        }
+
+        List<Reason> reasons() {
+            return status().health().problems().stream().map(Problem::reason).toList();
+        }
+    }
+
+    private final Host host = new Host(1, 3);
+
+    private static List<Host> cluster(int size) {
+        return IntStream.rangeClosed(1, size).mapToObj(id -> new Host(id, size)).toList();
+    }
+
+    private static StopSafety safety(List<Host> hosts) {
+        return StopSafety.ofHosts(hosts.stream().map(Host::status).toList());
+    }
+
+    @Test
+    void a_host_gets_the_disk_and_load_verdicts_of_a_node() {
+        assertThat(host.reasons()).isEmpty();
+        host.catalog
+                .disk(new DiskSpace(DiskSpace.Level.FULL, 5, ""))
+                .writing(Duration.ofSeconds(1))
+                .pendingCalls(9)
+                .pendingCallsMax(10);
+
+        assertThat(host.reasons()).containsExactly(Reason.DISK_FULL, Reason.DISK_HANGS, Reason.BUSY);
+        assertThat(host.status().health().toString()).startsWith("not ready").doesNotContain("node");
+    }
+
+    @Test
+    void a_host_without_a_catalog_leader_is_ready_only_while_one_of_its_groups_has_a_leader() {
+        host.catalog.connected(List.of(2));
+        assertThat(host.reasons()).containsExactly(Reason.HOSTS_UNREACHABLE);
+
+        host.catalog.leader(0).connected(List.of());
+        host.leaderless = 999;
+        assertThat(host.reasons()).containsExactly(Reason.CATALOG_NO_LEADER);
+        assertThat(host.status().health().isReady()).isTrue();
+
+        host.leaderless = 1_000;
+        assertThat(host.status().health().toString())
+                .startsWith("not ready; no leader is known, and hosts [2, 3] are unreachable");
+    }
+
+    @Test
+    void many_stopped_groups_are_one_warning_whose_names_can_be_withheld() {
+        host.affected.add(new AffectedGroups(Reason.GROUPS_STOPPED, 900, List.of("alice", "bob"), "overdrawn"));
+
+        assertThat(host.status().health().toString())
+                .startsWith("ready; 900 groups are stopped: \"alice\", \"bob\" and 898 more (the first: overdrawn). ");
+        assertThat(host.status().withoutGroupNames().health().toString()).startsWith("ready; 900 groups are stopped. ");
+        assertThat(StatusText.write(host.status().withoutGroupNames())).doesNotContain("alice", "overdrawn", "a b");
+    }
+
+    @Test
+    void the_text_of_a_host_round_trips_and_is_also_the_text_of_its_catalog() {
+        host.affected.add(new AffectedGroups(Reason.GROUPS_STOPPED, 7, List.of("groups 5", "transfer x"), "why"));
+        String text = StatusText.write(host.status());
+
+        assertThat(StatusText.readHost(text + "\nLATER_REASON.count 3")).isEqualTo(host.status());
+        assertThat(StatusText.read(text)).isEqualTo(host.status().catalog());
+        assertThat(host.status().catalog().toBuilder().build())
+                .isEqualTo(host.status().catalog());
+        String node = StatusText.write(host.status().catalog());
+        assertThat(List.of(StatusText.isHost(text), StatusText.isHost(node))).containsExactly(true, false);
+        assertThatIllegalArgumentException().isThrownBy(() -> StatusText.readHost(node));
+    }
+
+    @Test
+    void any_one_host_can_be_stopped_until_another_host_is_down_or_catching_up() {
+        List<Host> hosts = cluster(5);
+        assertThat(safety(hosts).isSafe()).isTrue();
+        assertThat(safety(hosts.subList(1, 5)).unsafe()).containsOnlyKeys(2, 3);
+
+        hosts.get(0).sets = List.of(new ReplicaSet(FIRST, 1_000, 1, 0));
+        assertThat(safety(hosts).unsafe()).containsOnlyKeys(2, 3);
+        assertThat(safety(hosts).toString()).contains("replicas on hosts [1] are down or not up to date");
+
+        hosts.get(0).sets = List.of(new ReplicaSet(FIRST, 999, 0, 0));
+        assertThat(safety(hosts).unsafe()).containsOnlyKeys(2, 3);
+    }
+
+    @Test
+    void a_host_cannot_be_stopped_if_it_has_a_sole_replica_or_a_moving_group_or_links_the_other_hosts() {
+        List<Host> hosts = cluster(5);
+        hosts.get(4).sets = List.of(new ReplicaSet(List.of(5), 1, 0, 0));
+        assertThat(safety(hosts).unsafe()).containsOnlyKeys(5);
+
+        hosts.get(4).sets = List.of(new ReplicaSet(List.of(2, 3, 4, 5), 1, 0, 1));
+        assertThat(safety(hosts).unsafe()).containsOnlyKeys(2, 3, 4, 5);
+
+        hosts.get(4).sets = List.of();
+        hosts.get(1).catalog.connected(List.of(1, 4, 5));
+        hosts.get(2).catalog.connected(List.of(1, 4, 5));
+        assertThat(safety(hosts).unsafe()).containsOnlyKeys(1);
+    }
+}
