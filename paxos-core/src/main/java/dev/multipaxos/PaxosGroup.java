@@ -63,7 +63,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
      * @return a future as described for {@link PaxosNode#propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command, Duration deadline) {
-        return call(deadline, (open, left) -> open.node().calls().propose(command, left));
+        return call(deadline, (open, left) -> open.node().propose(command, left));
     }
 
     /**
@@ -76,7 +76,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
      */
     public CompletableFuture<R> propose(C command, Bookmark seen) {
         Objects.requireNonNull(seen, "bookmark");
-        return call(callDeadline, (open, left) -> open.node().calls().propose(command, left, seen));
+        return call(callDeadline, (open, left) -> open.node().propose(command, left, seen));
     }
 
     /**
@@ -104,8 +104,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     public <T> CompletableFuture<T> read(
             Freshness freshness, Function<? super S, ? extends T> query, Duration deadline) {
         Objects.requireNonNull(query, "query");
-        return call(
-                deadline, (open, left) -> open.node().calls().read(freshness, at -> query.apply(open.machine()), left));
+        return call(deadline, (open, left) -> open.node().read(freshness, at -> query.apply(open.machine()), left));
     }
 
     /**
@@ -123,7 +122,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
         return call(
                 callDeadline,
                 (open, left) -> CompletableFuture.completedFuture(
-                        open.node().calls().<T>watch(() -> query.apply(open.machine()), listener)));
+                        open.node().<T>watch(() -> query.apply(open.machine()), listener)));
     }
 
     /**
@@ -132,7 +131,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
      * @return a future as described for {@link PaxosNode#snapshot}
      */
     public CompletableFuture<Long> snapshot() {
-        return call(callDeadline, (open, left) -> open.node().calls().snapshot());
+        return call(callDeadline, (open, left) -> open.node().snapshot());
     }
 
     /**

@@ -2,9 +2,10 @@ package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
-import dev.multipaxos.runtime.group.NodeRuntime;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.node.NodeStart;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
@@ -44,11 +45,13 @@ import org.jspecify.annotations.Nullable;
 public final class PaxosNode<C, R> implements AutoCloseable {
 
     private final NodeRuntime<C, R> runtime;
+    private final GroupRuntime<C, R> member;
     private final StateMachine<C, R> stateMachine;
     private final Duration callDeadline;
 
     private PaxosNode(NodeRuntime<C, R> runtime, StateMachine<C, R> stateMachine, Duration callDeadline) {
         this.runtime = runtime;
+        this.member = runtime.group();
         this.stateMachine = stateMachine;
         this.callDeadline = callDeadline;
     }
@@ -109,7 +112,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      *     is not positive
      */
     public CompletableFuture<R> propose(C command, Duration deadline) {
-        return runtime.propose(command, deadline);
+        return member.propose(command, deadline);
     }
 
     /**
@@ -134,7 +137,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      * @return the result; see {@link #propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline) {
-        return runtime.propose(command, deadline, Objects.requireNonNull(seen, "bookmark"));
+        return member.propose(command, deadline, Objects.requireNonNull(seen, "bookmark"));
     }
 
     /**
@@ -211,17 +214,17 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      */
     public <T> CompletableFuture<T> read(Freshness freshness, Supplier<T> query, Duration deadline) {
         Objects.requireNonNull(query, "query");
-        return runtime.read(freshness, at -> query.get(), deadline);
+        return member.read(freshness, at -> query.get(), deadline);
     }
 
     /** Implements {@link StateReader#watch}. */
     <T> Watch watch(Supplier<T> query, Consumer<? super T> listener) {
-        return runtime.watch(query, listener);
+        return member.watch(query, listener);
     }
 
     /** Implements {@link StateReader#readAt} with the default timeout. */
     <T> CompletableFuture<T> readAt(Freshness freshness, Function<StateMachine.Context, T> query) {
-        return runtime.read(freshness, query, callDeadline);
+        return member.read(freshness, query, callDeadline);
     }
 
     /**
@@ -236,7 +239,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      *     nothing
      */
     public CompletableFuture<Long> snapshot() {
-        return runtime.snapshot();
+        return member.snapshot();
     }
 
     /**
@@ -277,7 +280,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      * @return an object that can be reused
      */
     public Members members() {
-        return Members.by(runtime::changeMembers);
+        return Members.by(member::changeMembers);
     }
 
     /**
@@ -288,7 +291,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      *     #transferLeadership(int)}
      */
     public CompletableFuture<Integer> transferLeadership() {
-        return runtime.transferLeadership(0, callDeadline);
+        return member.transferLeadership(0, callDeadline);
     }
 
     /**
@@ -308,7 +311,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         if (node <= 0) {
             throw new IllegalArgumentException("node " + node + " must be positive");
         }
-        return runtime.transferLeadership(node, callDeadline);
+        return member.transferLeadership(node, callDeadline);
     }
 
     /**
@@ -317,7 +320,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      * @param meter the meter, which must not block
      */
     public void addMeter(NodeMeter meter) {
-        runtime.add(Objects.requireNonNull(meter, "meter"));
+        member.add(Objects.requireNonNull(meter, "meter"));
     }
 
     /**
@@ -326,7 +329,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      * @param meter a meter that was passed to {@link #addMeter}
      */
     public void removeMeter(NodeMeter meter) {
-        runtime.remove(Objects.requireNonNull(meter, "meter"));
+        member.remove(Objects.requireNonNull(meter, "meter"));
     }
 
     /**
@@ -340,12 +343,12 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      * @throws IllegalArgumentException if the count is out of range
      */
     public CompletableFuture<List<LogSlot>> lastSlots(int count) {
-        return runtime.lastSlots(count);
+        return member.lastSlots(count);
     }
 
     /** {@return the current status} This method does not block, and also works after the node has stopped. */
     public NodeStatus status() {
-        return runtime.status();
+        return member.status();
     }
 
     /**

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.runtime.calls.Callbacks;
-import dev.multipaxos.runtime.group.NodeThreads;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.ListenerDispatcher;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.node.NodeThreads;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;

@@ -8,8 +8,8 @@ import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.execution.Watches;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.spi.Authorizer.Action;
@@ -58,7 +58,7 @@ final class ClientQueries {
     private final IntSupplier knownLeader;
 
     ClientQueries(
-            NodeSettings<?, ?> settings,
+            GroupConfig<?, ?> settings,
             Supplier<Map<Integer, String>> members,
             int answerBytesMax,
             ClientService.Parts parts) {

@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.spi.Authorizer.Action;
@@ -76,7 +76,7 @@ public final class ClientService {
             IntSupplier leader) {}
 
     public ClientService(
-            NodeSettings<?, ?> settings,
+            GroupConfig<?, ?> settings,
             Supplier<Map<Integer, String>> members,
             int batchBytes,
             int gatheredBytesMax,

@@ -19,6 +19,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommandCheck implements Job {
 
+    /**
+     * The stack size of the thread that checks commands: half of the default. If a deeply nested command can be decoded
+     * with this smaller stack, any thread can decode the command after it is chosen. This holds even at startup, when
+     * code is not yet compiled and stack frames are larger.
+     */
+    public static final int STACK_BYTES = 512 << 10;
+
     /** Receives the validated commands of a frame. */
     public interface Receiver {
         /**

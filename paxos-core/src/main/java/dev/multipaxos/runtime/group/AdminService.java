@@ -7,14 +7,21 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.AdminHandler;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
+import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.StatusText;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
+import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.journal.JournalQueue;
+import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.Leadership;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.wire.client.ClientMessage.Operate;
 import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Status;
@@ -30,6 +37,16 @@ import org.jspecify.annotations.Nullable;
  * serve lagging members. Owned by the event loop.
  */
 final class AdminService implements AdminHandler {
+
+    /** The collaborators of this class. */
+    record Parts(
+            Mailbox<EventDispatcher> mailbox,
+            JournalQueue storage,
+            Applier apply,
+            LogReader reader,
+            PendingReads reads,
+            Snapshots snapshots,
+            TransferJob transfers) {}
 
     /** The timeout of a leadership transfer. It is shorter than the operator's request timeout. */
     private static final long TRANSFER_TIMEOUT_NANOS = 5_000_000_000L;
@@ -53,7 +70,7 @@ final class AdminService implements AdminHandler {
 
     private final int node;
     private final int frameBytesMax;
-    private final LoopParts parts;
+    private final Parts parts;
     private final Leadership leadership;
     private final TurnClock clock;
     private final Supplier<NodeStatus> status;
@@ -64,8 +81,8 @@ final class AdminService implements AdminHandler {
     private long snapshotReaches;
 
     AdminService(
-            NodeSettings<?, ?> settings,
-            LoopParts parts,
+            GroupConfig<?, ?> settings,
+            Parts parts,
             Leadership leadership,
             TurnClock clock,
             Supplier<NodeStatus> status,

@@ -4,7 +4,7 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.divergence.DivergenceDetector;
-import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.Outbox;
@@ -22,7 +22,7 @@ record DivergenceContext(
         Handshake handshake,
         Supplier<Set<Integer>> connected,
         Outbox outbox,
-        JournalJob storage,
+        JournalQueue storage,
         NodeListener listener)
         implements DivergenceDetector.Context {
 

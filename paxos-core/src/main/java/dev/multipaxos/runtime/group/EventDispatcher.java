@@ -4,32 +4,46 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.ChangeCall;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
+import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.LeaderCalls;
 import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.calls.SlotsCall;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
 import dev.multipaxos.runtime.calls.WatchCall;
+import dev.multipaxos.runtime.divergence.DivergenceDetector;
+import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ExecutionEvents;
 import dev.multipaxos.runtime.execution.IntervalDigest;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.journal.JournalEvents;
+import dev.multipaxos.runtime.journal.JournalQueue;
+import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.membership.MemberChanges;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.BootstrapBarrier;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerEvents;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.snapshot.SnapshotEvents;
 import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
@@ -46,10 +60,32 @@ import org.slf4j.Logger;
 
 /** Dispatches events from other threads to the components of the event loop. Owned by the event loop. */
 public final class EventDispatcher implements JournalEvents, PeerEvents, ExecutionEvents, CallEvents, SnapshotEvents {
+
+    /** The collaborators of this class. */
+    record Parts(
+            Replica replica,
+            Driver driver,
+            JournalQueue storage,
+            Applier apply,
+            LogReader reader,
+            Outbox outbox,
+            Handshake handshake,
+            AddressBook addresses,
+            BootstrapBarrier founding,
+            Batcher batcher,
+            PendingProposals proposals,
+            PendingReads reads,
+            LeaderCalls leaderCalls,
+            ClientService clients,
+            Snapshots snapshots,
+            TransferJob transfers,
+            DivergenceDetector divergenceDetector,
+            NodeListener listener) {}
+
     private static final Logger LOG = NodeLog.of(EventDispatcher.class);
 
     private final int self;
-    private final LoopParts parts;
+    private final Parts parts;
     private final Leadership leadership;
     private final AdmissionControl admissionControl;
     private final PeerMessageDispatcher frames;
@@ -58,7 +94,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     EventDispatcher(
             int self,
-            LoopParts parts,
+            Parts parts,
             Leadership leadership,
             AdmissionControl admissionControl,
             PeerMessageDispatcher frames,

@@ -3,18 +3,32 @@ package dev.multipaxos.runtime.group;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Forwarder;
+import dev.multipaxos.runtime.calls.LeaderCalls;
+import dev.multipaxos.runtime.calls.MemberRequests;
+import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.calls.PendingReads;
+import dev.multipaxos.runtime.divergence.DivergenceDetector;
+import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
-import dev.multipaxos.runtime.membership.IsolationDetector;
 import dev.multipaxos.runtime.membership.MemberChanges;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
+import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerGate;
-import dev.multipaxos.runtime.startup.SeedCheck;
+import dev.multipaxos.runtime.snapshot.TransferJob;
+import dev.multipaxos.runtime.startup.Participation;
 import dev.multipaxos.runtime.startup.StateSources;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
@@ -26,16 +40,38 @@ import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /** Decodes frames from other members and dispatches them. Owned by the event loop. */
 final class PeerMessageDispatcher implements PeerFrames {
+
+    /** The collaborators of this class. */
+    record Parts(
+            Replica replica,
+            Driver driver,
+            JournalQueue storage,
+            Applier apply,
+            Outbox outbox,
+            Handshake handshake,
+            AddressBook addresses,
+            Supplier<Set<Integer>> connected,
+            BootstrapBarrier founding,
+            Forwarder forwarder,
+            PendingProposals proposals,
+            PendingReads reads,
+            LeaderCalls leaderCalls,
+            MemberRequests memberRequests,
+            TransferJob transfers,
+            DivergenceDetector divergenceDetector,
+            ClusterFeatureLevels levels) {}
+
     private static final Logger LOG = NodeLog.of(PeerMessageDispatcher.class);
 
     private static final int COMPLAINTS_MAX = 1_000;
 
     private final int self;
-    private final LoopParts parts;
+    private final Parts parts;
     private final Replica replica;
     private final Leadership leadership;
     private final AdmissionControl admissionControl;
@@ -44,42 +80,51 @@ final class PeerMessageDispatcher implements PeerFrames {
     private final Set<String> complained = new HashSet<>();
     private final AtomicLong refused = new AtomicLong();
     private final MemberChanges changes;
-    private final IsolationDetector isolationDetector;
+
     private final NodeIdentity identity;
-    private final SeedCheck seeds;
+
     private final StateSources sources;
     private int sender; // the sender of the frame that is being read
     private boolean wasEdge;
+    private long lastFrameNanos;
+    private Participation participation = Participation.FULL;
 
     PeerMessageDispatcher(
-            NodeSettings<?, ?> settings,
+            GroupConfig<?, ?> settings,
             NodeIdentity identity,
-            LoopParts parts,
-            SeedCheck seeds,
+            Parts parts,
             Leadership leadership,
             AdmissionControl admissionControl,
             MemberChanges changes,
-            IsolationDetector isolationDetector,
             TurnClock clock) {
         this.self = settings.node();
         this.parts = parts;
         this.replica = parts.replica();
         this.identity = identity;
-        this.seeds = seeds;
+
         this.sources = new StateSources(self, replica, parts.handshake(), parts.addresses(), parts.connected());
         this.leadership = leadership;
         this.admissionControl = admissionControl;
         this.changes = changes;
-        this.isolationDetector = isolationDetector;
+        this.lastFrameNanos = clock.nowNanos();
         this.clock = clock;
         this.pauseNanos = settings.timing().heartbeat().toNanos();
+    }
+
+    void restrictBy(Participation checks) {
+        participation = checks;
+    }
+
+    /** {@return when the last frame arrived} */
+    long lastFrameNanos() {
+        return lastFrameNanos;
     }
 
     /** Decodes and dispatches one frame. */
     void read(PeerGate.PeerFrame frame) {
         sender = frame.node();
         wasEdge = false;
-        isolationDetector.resetTimer();
+        lastFrameNanos = clock.nowNanos();
         try {
             PeerCodec.decode(frame.frame(), this);
         } catch (WireException e) {
@@ -168,7 +213,7 @@ final class PeerMessageDispatcher implements PeerFrames {
      * cluster.
      */
     private boolean takesPart() {
-        return (!admissionControl.isDiskFull() && !seeds.isPending())
+        return (!admissionControl.isDiskFull() && !participation.isPending())
                 || replica.register().isMember(self);
     }
 

@@ -2,13 +2,11 @@ package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Parameters;
-import dev.multipaxos.runtime.environment.Hosting;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Connects the components of a node. In production the components are connected directly. The simulator intercepts the
@@ -91,10 +89,5 @@ public interface Wiring {
      */
     default long announcedStorage(int node) {
         return 0;
-    }
-
-    /** {@return the resources shared with the other groups of the host; null for a standalone node} */
-    default @Nullable Hosting hosting() {
-        return null;
     }
 }

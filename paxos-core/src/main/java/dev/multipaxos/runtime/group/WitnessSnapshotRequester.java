@@ -1,6 +1,9 @@
 package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 
@@ -10,13 +13,16 @@ import dev.multipaxos.wire.peer.ControlMessage;
  */
 final class WitnessSnapshotRequester {
 
+    /** The collaborators of this class. */
+    record Parts(Outbox outbox, Handshake handshake, Snapshots snapshots) {}
+
     private static final long REQUEST_INTERVAL_NANOS = 2_000_000_000;
 
-    private final LoopParts parts;
+    private final Parts parts;
     private final Leadership leadership;
     private long lastRequestNanos;
 
-    WitnessSnapshotRequester(LoopParts parts, Leadership leadership, long nowNanos) {
+    WitnessSnapshotRequester(Parts parts, Leadership leadership, long nowNanos) {
         this.parts = parts;
         this.leadership = leadership;
         this.lastRequestNanos = nowNanos - REQUEST_INTERVAL_NANOS; // the first request is due immediately

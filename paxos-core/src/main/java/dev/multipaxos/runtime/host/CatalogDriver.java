@@ -5,8 +5,9 @@ import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.node.HostedNode;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 import dev.multipaxos.wire.catalog.HostEntry;
@@ -30,7 +31,8 @@ final class CatalogDriver implements PooledGroup {
 
     private final HostLoop loop;
     private final HostParts host;
-    private final HostedNode<CatalogCommand, Answer> node;
+    private final GroupRuntime<CatalogCommand, Answer> node;
+    private final JournalJob journal;
     private final NodeWork work;
     private final ArrayDeque<CatalogCommand> reports = new ArrayDeque<>();
     private volatile boolean wakeRequested = true;
@@ -44,13 +46,14 @@ final class CatalogDriver implements PooledGroup {
         this.loop = loop;
         this.host = host;
         this.node = host.catalogNode();
+        this.journal = host.catalogRuntime().journal();
         this.work = new NodeWork(
                 host,
                 this,
-                node,
+                node.assembly(),
                 host.workerPools().catalog(),
                 host.workerPools().catalog());
-        node.wakeBy(this::requestTurn);
+        node.assembly().mailbox().wakeBy(this::requestTurn);
     }
 
     /** Runs one iteration (turn) of the node's event loop, if the node has requested a turn or a tick has passed. */
@@ -60,7 +63,10 @@ final class CatalogDriver implements PooledGroup {
         }
         wakeRequested = false;
         NodeLog.setLogContext(this);
-        node.turn();
+        host.catalogRuntime().loop().turn();
+        if (journal.hasWork()) {
+            host.writes().add(journal);
+        }
         work.afterTurn(loop.nowNanos());
         loop.groupReconciler().follow();
         while (isTick && reporting < REPORTS_AT_ONCE && !reports.isEmpty()) {
@@ -75,8 +81,7 @@ final class CatalogDriver implements PooledGroup {
 
     private void send(CatalogCommand command) {
         reporting++;
-        CompletableFuture<?> unused = node.calls()
-                .propose(command, host.timing().callDeadline())
+        CompletableFuture<?> unused = node.propose(command, host.timing().callDeadline())
                 .whenComplete((answer, failure) -> host.mailbox().add(ignored -> onAnswer(command, answer)));
     }
 
@@ -101,8 +106,8 @@ final class CatalogDriver implements PooledGroup {
             hasAnnounced = true;
             announce();
         }
-        if (node.journal().writer().space().level() != host.journal().space().level()) {
-            host.writers().add(node.journal());
+        if (journal.writer().space().level() != host.journal().space().level()) {
+            host.writes().add(journal);
         }
         if (change != null && !change.future().isDone()) {
             return;
@@ -113,7 +118,7 @@ final class CatalogDriver implements PooledGroup {
                     .join());
             change = null;
         }
-        Members members = Members.by(node.calls()::changeMembers);
+        Members members = Members.by(node::changeMembers);
         if (!register.isMember(host.self()) && !register.isRemoved(host.self())) {
             change = members.add(host.self());
         } else if (node.replica().isLeader()) {
@@ -149,7 +154,7 @@ final class CatalogDriver implements PooledGroup {
         if (isCurrent && reporting == 0 && node.replica().top() > node.replica().chosenUpTo()) {
             announce();
         }
-        node.snapshots().onDue();
+        node.assembly().snapshots().onDue();
         wakeRequested = true;
     }
 

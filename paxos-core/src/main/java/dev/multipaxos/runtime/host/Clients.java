@@ -176,7 +176,6 @@ final class Clients {
         List<PendingLookup> asked = pendingLookups;
         pendingLookups = new ArrayList<>();
         CompletableFuture<?> unused = host.catalogNode()
-                .calls()
                 .read(
                         Freshness.of(Consistency.LINEARIZABLE),
                         at -> true,

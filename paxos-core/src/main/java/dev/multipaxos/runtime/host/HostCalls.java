@@ -180,7 +180,7 @@ public final class HostCalls {
     }
 
     private List<Integer> hosts() {
-        return host.catalogNode().calls().status().membership().members();
+        return host.catalogNode().status().membership().members();
     }
 
     private List<Integer> reachableHosts() {
@@ -297,7 +297,6 @@ public final class HostCalls {
     /** Completes when the local catalog includes every change that was acknowledged before this call. */
     private CompletableFuture<Boolean> current(Duration deadline) {
         return host.catalogNode()
-                .calls()
                 .read(Freshness.of(Consistency.LINEARIZABLE), at -> true, deadline)
                 .exceptionallyCompose(this::explained);
     }
@@ -322,7 +321,6 @@ public final class HostCalls {
      */
     private CompletableFuture<Integer> ask(Supplier<CatalogCommand> command, long deadlineNanos) {
         CompletableFuture<Answer> asked = host.catalogNode()
-                .calls()
                 .propose(command.get(), host.timing().callDeadline())
                 .exceptionallyCompose(this::explained);
         return asked.thenCompose(answer -> {

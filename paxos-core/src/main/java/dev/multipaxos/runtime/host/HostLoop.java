@@ -2,12 +2,10 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.environment.Hosting;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.LoopEvent;
-import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.spi.DiskSpace;
@@ -30,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * the mailbox and lets every group with new input process that input. The loop then pushes the output of all groups
  * together, with one handoff to the disk, one handoff to the state machines, and one network flush.
  */
-final class HostLoop implements Job, Hosting.Context {
+final class HostLoop implements Job {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostLoop.class);
 
@@ -58,7 +56,7 @@ final class HostLoop implements Job, Hosting.Context {
     private final LeaderBalancer leaderBalancer;
     private final Clients clients;
     private final ConditionWaiters conditionWaiters = new ConditionWaiters();
-    private final Meters forces;
+
     private final long tickNanos;
     private final long heartbeatNanos;
     private final Queue<HostedGroup<?, ?, ?>> scheduledGroups = new ConcurrentLinkedQueue<>();
@@ -75,8 +73,7 @@ final class HostLoop implements Job, Hosting.Context {
     private boolean isDiskHealthy = true;
     private long visitNanos; // The time between two visits (periodic checks) of a group.
     private long wokenEpoch;
-    private long diskBytes; // The bytes that all groups have queued for the disk.
-    private long applyBytes;
+    private long applyBytes; // The bytes that wait for the state machines of all groups.
     private DiskSpace.Level spaceLevel = DiskSpace.Level.PLENTY;
     private boolean isSpaceLevelDisputed;
 
@@ -90,7 +87,7 @@ final class HostLoop implements Job, Hosting.Context {
         this.beatNanos = nowNanos - heartbeatNanos;
         this.balancedNanos = nowNanos;
         this.crowdedNanos = nowNanos - heartbeatNanos;
-        this.forces = new Meters(parts.self(), parts.time());
+
         this.peers = new Peers(parts);
         this.tickScheduler = new TickScheduler(parts.time(), parts.timing());
         this.groupReconciler = new GroupReconciler(this, parts);
@@ -168,7 +165,7 @@ final class HostLoop implements Job, Hosting.Context {
         peers.beat(
                 leaderBalancer.load(),
                 !space.isFull()
-                        && writingNanos()
+                        && parts.storage().writingNanos()
                                 < HANG_ELECTIONS
                                         * parts.timing().electionTimeout().toNanos());
         isDiskHealthy = peers.isAble() && space.level() == DiskSpace.Level.PLENTY;
@@ -200,7 +197,7 @@ final class HostLoop implements Job, Hosting.Context {
 
     private void push() {
         parts.transport().push();
-        parts.writers().push();
+        parts.writes().push();
         parts.workerPools().push();
         afterPush.forEach(Runnable::run);
         afterPush.clear();
@@ -260,8 +257,7 @@ final class HostLoop implements Job, Hosting.Context {
         return isDiskHealthy;
     }
 
-    void addBacklog(long forDisk, long forApply) {
-        diskBytes += forDisk;
+    void addBacklog(long forApply) {
         applyBytes += forApply;
     }
 
@@ -274,25 +270,14 @@ final class HostLoop implements Job, Hosting.Context {
      * If a group's own state machine keeps up, slow or hung state machines of other groups do not cause that group to
      * be throttled.
      */
-    @Override
-    public boolean isBehind(long ownApplyBytes) {
+    boolean isBehind(long ownApplyBytes) {
         long most = 2 * parts.limits().inFlightBytes();
-        return diskBytes > most || (ownApplyBytes > 0 && applyBytes > most);
+        return parts.writes().backlogBytes() > most || (ownApplyBytes > 0 && applyBytes > most);
     }
 
-    @Override
-    public long writingNanos() {
-        return parts.storage().writingNanos();
-    }
-
-    @Override
-    public long runningMillis() {
+    /** {@return the milliseconds for which the host has been running} Any thread may call this. */
+    long runningMillis() {
         return runningNanos / 1_000_000;
-    }
-
-    @Override
-    public Meters forces() {
-        return forces;
     }
 
     long nowNanos() {
@@ -367,7 +352,7 @@ final class HostLoop implements Job, Hosting.Context {
         } catch (RuntimeException e) {
             LOG.error("host {}: the transport could not be closed", parts.self(), e);
         } finally {
-            parts.writers().finish();
+            parts.writes().finish();
             parts.workerPools().all().forEach(WorkerPool::finish);
         }
         parts.callbacks().execute(() -> {

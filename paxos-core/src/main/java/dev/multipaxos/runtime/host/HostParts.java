@@ -3,15 +3,15 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
-import dev.multipaxos.runtime.journal.JournalJob;
-import dev.multipaxos.runtime.loop.BatchQueue;
+import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.runtime.node.HostedNode;
+import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 
@@ -26,17 +26,21 @@ record HostParts(
         Mailbox<HostLoop> mailbox,
         HostTransport transport,
         SharedJournal journal,
-        BatchQueue<JournalJob> writers,
+        SharedWrites writes,
         StorageJob storage,
         WorkerPools workerPools,
         Catalog catalog,
-        HostedNode<CatalogCommand, Answer> catalogNode,
+        NodeRuntime<CatalogCommand, Answer> catalogRuntime,
         RequestBudget requestBudget,
         Callbacks callbacks,
         HostListenerDispatcher herald) {
 
+    GroupRuntime<CatalogCommand, Answer> catalogNode() {
+        return catalogRuntime.group();
+    }
+
     int self() {
-        return catalogNode.identity().node();
+        return catalogNode().identity().node();
     }
 
     Timing timing() {

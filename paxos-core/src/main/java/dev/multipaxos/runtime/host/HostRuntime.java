@@ -8,13 +8,14 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.calls.Callbacks;
-import dev.multipaxos.runtime.group.NodeThreads;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
-import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalWrites;
+import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
@@ -23,7 +24,9 @@ import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.runtime.node.HostedNode;
+import dev.multipaxos.runtime.node.NodeRuntime;
+import dev.multipaxos.runtime.node.NodeStart;
+import dev.multipaxos.runtime.node.NodeThreads;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.wire.BootstrapConfig;
@@ -105,7 +108,7 @@ public final class HostRuntime {
         try {
             parts = assemble(settings, time, mailbox, transport);
             HostRuntime host = new HostRuntime(parts);
-            parts.catalogNode().listen();
+            NodeStart.listen(parts.catalogRuntime());
             LOG.info("host {} has {} groups", parts.self(), host.groups().size());
             return host;
         } catch (IOException | RuntimeException | Error e) {
@@ -120,12 +123,12 @@ public final class HostRuntime {
     private static HostParts assemble(
             HostSettings settings, TimeSource time, Mailbox<HostLoop> mailbox, HostTransport transport)
             throws IOException {
-        BatchQueue<JournalJob> writers = new BatchQueue<>();
+        BatchQueue<JournalWrites> writers = new BatchQueue<>();
         Throttle throttle = new Throttle(settings.retention().transferBytesPerSecond(), time.nanoTime());
         SharedJournal journal =
                 new SharedJournal(settings.storage(), settings.limits().memoryBytes(), throttle, writers::wakeUp);
         Catalog catalog = new Catalog();
-        NodeSettings<CatalogCommand, Answer> completed = HostedNode.complete(new NodeSettings<>(
+        NodeSettings<CatalogCommand, Answer> completed = NodeStart.complete(new NodeSettings<>(
                 settings.host(),
                 BootstrapConfig.CATALOG,
                 settings.membership(),
@@ -148,7 +151,7 @@ public final class HostRuntime {
             throw new IOException("the next host id is " + completed.node() + ", but the maximum is " + HostEntry.ID_MAX
                     + ": specify an id that was never used, with join(new Member(id, address), …)");
         }
-        HostedNode<CatalogCommand, Answer> node = HostedNode.open(completed, new Wiring() {
+        NodeRuntime<CatalogCommand, Answer> node = NodeRuntime.open(completed, new Wiring() {
             @Override
             public TimeSource time() {
                 return time;
@@ -175,7 +178,7 @@ public final class HostRuntime {
                 mailbox,
                 transport,
                 journal,
-                writers,
+                new SharedWrites(writers, mailbox, storage::writingNanos),
                 storage,
                 workerPools,
                 catalog,
@@ -220,7 +223,7 @@ public final class HostRuntime {
      * {@return this host's node of the catalog, the group that lists all hosts and groups} This node owns the host's
      * identity, connections and disk.
      */
-    public HostedNode<?, ?> catalogNode() {
+    public GroupRuntime<?, ?> catalogNode() {
         return parts.catalogNode();
     }
 
@@ -231,7 +234,7 @@ public final class HostRuntime {
     }
 
     public HostStatus status() {
-        NodeStatus node = parts.catalogNode().calls().status();
+        NodeStatus node = parts.catalogNode().status();
         StopReason why = loop.stopReason();
         List<GroupStatus> all = groups().stream().map(HostedGroup::status).toList();
         return new HostStatus(
@@ -264,7 +267,7 @@ public final class HostRuntime {
 
     /** Implements {@link dev.multipaxos.PaxosHost#finishKeyRotation}. */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
-        return parts.catalogNode().calls().finishKeyRotation(deadline);
+        return parts.catalogRuntime().finishKeyRotation(deadline);
     }
 
     private static int count(List<GroupStatus> all, Predicate<GroupStatus> which) {

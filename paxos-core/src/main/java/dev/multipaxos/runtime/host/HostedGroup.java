@@ -7,10 +7,12 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
+import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.GroupBudget;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.node.HostedNode;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -47,9 +49,15 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     private static final int SHARE = 4;
 
     /** The state machine of an open group, and the node that runs it. */
-    public record Open<S, C, R>(S machine, HostedNode<C, R> node) {}
+    public record Open<S, C, R>(S machine, GroupRuntime<C, R> node) {}
 
-    private record Running(HostedNode<?, ?> node, NodeWork work, Quiescence quiescence, GroupStorage storage) {}
+    private record Running(
+            GroupRuntime<?, ?> node,
+            GroupAssembly parts,
+            GroupLoop loop,
+            NodeWork work,
+            Quiescence quiescence,
+            GroupStorage storage) {}
 
     private final HostLoop loop;
     private final HostParts host;
@@ -65,8 +73,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     private volatile boolean isStopped;
     private volatile @Nullable Throwable failure;
     private @Nullable Runnable afterSnapshot;
-    private long diskBytes; // The backlog that was last reported to the loop.
-    private long applyBytes;
+    private long applyBytes; // The backlog of the state machine that was last reported to the loop.
     private boolean watchesDisk;
     private int reported; // The number of the last move that was reported to the catalog.
 
@@ -172,7 +179,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                 then.run();
             } else {
                 afterSnapshot = then;
-                now.node().snapshots().onDue();
+                now.parts().snapshots().onDue();
                 enqueue();
             }
         });
@@ -202,7 +209,14 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                     if (!isStopped) {
                         S machine = type.make(entry.name(), own.number());
 
-                        Open<S, C, R> made = new Open<>(machine, type.open(entry, own, machine, storage, room, loop));
+                        Open<S, C, R> made = new Open<>(
+                                machine,
+                                type.open(
+                                        entry,
+                                        own,
+                                        machine,
+                                        storage,
+                                        config -> new GroupEnvironment(loop, type, config, room, this::enqueue)));
                         storage.opened(this);
                         host.mailbox().add(ignored -> run(made, storage));
                     }
@@ -211,22 +225,25 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     private void run(Open<S, C, R> made, GroupStorage storage) {
-        HostedNode<C, R> node = made.node();
+        GroupRuntime<C, R> node = made.node();
         if (isStopped) {
             return;
         }
+        GroupAssembly parts = node.assembly();
         running = new Running(
                 node,
+                parts,
+                new GroupLoop(parts),
                 new NodeWork(
                         host,
                         this,
-                        node,
+                        parts,
                         host.workerPools().apply(),
                         host.workerPools().check()),
-                new Quiescence(host, loop.peers(), node, entry),
+                new Quiescence(host, loop.peers(), parts, entry),
                 storage);
         view.opened(node.replica().chosenUpTo(), loop.nowNanos());
-        node.wakeBy(this::requestTurn);
+        parts.mailbox().wakeBy(this::requestTurn);
         open = made;
         refreshDiskSpace();
         loop.tickScheduler().hurry(place);
@@ -285,7 +302,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
             run.quiescence().withdraw();
             loop.clients().onStopped(this);
             run.storage().close();
-            count(0, 0);
+            count(0);
             view.stopped();
             snapshotIsOver();
         }
@@ -341,10 +358,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     void refreshDiskSpace() {
         Running run = running;
         if (run != null
-                && run.node().journal().writer().space().level()
+                && run.parts().storage().writer().space().level()
                         != host.journal().space().level()) {
             watchesDisk = true;
-            host.writers().add(run.node().journal());
+            ((SharedWrites.Queue) run.parts().storage()).refreshSpace();
         }
     }
 
@@ -354,7 +371,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         if (run != null) {
             // A transfer requires a recent response from the target. The target responds to heartbeats, which are sent
             // only on ticks, so the group is woken and given ticks now.
-            run.node().handle(new Input.HandOver(to.member()));
+            run.loop().handle(new Input.HandOver(to.member()));
             loop.tickScheduler().wake(place);
             visit();
         }
@@ -369,23 +386,23 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
         NodeLog.setLogContext(this);
         try {
-            turn(run, run.node(), run.node().replica());
+            turn(run, run.loop(), run.node().replica());
         } catch (RuntimeException | Error e) {
             fail(e);
         }
     }
 
-    private void turn(Running run, HostedNode<?, ?> node, Replica replica) {
+    private void turn(Running run, GroupLoop node, Replica replica) {
         long before = replica.top() + replica.chosenUpTo();
         run.quiescence().meet();
-        DiskSpace.Level room = node.journal().writer().space().level();
+        DiskSpace.Level room = run.parts().storage().writer().space().level();
         loop.onSpaceLevelSeen(room);
         if (watchesDisk || !loop.isDiskHealthy() || entry.isMoving()) {
             watchesDisk = !loop.isDiskHealthy() || room != DiskSpace.Level.PLENTY;
             node.visit(0);
             loop.tickScheduler().wake(place);
         } else {
-            node.briefTurn(loop.isCrowded());
+            node.turn(loop.isCrowded());
         }
         if (holdsTooMuch(replica)) {
             loop.tickScheduler().wake(place);
@@ -397,9 +414,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         loop.tickScheduler().turned(place, replica.top() + replica.chosenUpTo() > before, calmNanos);
     }
 
-    private void count(long forDisk, long forApply) {
-        loop.addBacklog(forDisk - diskBytes, forApply - applyBytes);
-        diskBytes = forDisk;
+    private void count(long forApply) {
+        loop.addBacklog(forApply - applyBytes);
         applyBytes = forApply;
     }
 
@@ -412,17 +428,16 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
      * executed.
      */
     private void afterTurn(Running run, boolean isCalm) {
-        HostedNode<?, ?> node = run.node();
+        GroupAssembly node = run.parts();
+        Replica replica = node.driver().replica();
         node.apply().wakeLoop(!isCalm);
-        if (!isCalm && node.apply().executedUpTo() >= node.replica().slotOut()) {
+        if (!isCalm && node.apply().executedUpTo() >= replica.slotOut()) {
             requestTurn(); // The apply thread may have finished before the wake-up was requested.
         }
         run.quiescence().claim(false);
         run.work().afterTurn(loop.nowNanos());
-        view.notice(node.replica(), loop.nowNanos());
-        count(
-                isCalm ? 0 : node.journal().backlogBytes(),
-                isCalm ? 0 : node.apply().backlogBytes());
+        view.notice(replica, loop.nowNanos());
+        count(isCalm ? 0 : node.apply().backlogBytes());
         if (afterSnapshot != null && !node.snapshots().isTaking()) {
             snapshotIsOver();
         }
@@ -441,17 +456,17 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
         NodeLog.setLogContext(this);
         try {
-            return visit(run, run.node(), run.node().replica());
+            return visit(run, run.loop(), run.node().replica());
         } catch (RuntimeException | Error e) {
             fail(e);
             return false;
         }
     }
 
-    private boolean visit(Running run, HostedNode<?, ?> node, Replica replica) {
+    private boolean visit(Running run, GroupLoop node, Replica replica) {
         run.quiescence().meet();
         if (replica.slotOut() <= replica.chosenUpTo()) {
-            node.briefTurn(loop.isCrowded()); // This picks up the state machine's progress.
+            node.turn(loop.isCrowded()); // This picks up the state machine's progress.
         }
         boolean isWanted = entry.isMoving() && replica.isLeader() && move(node, replica);
         boolean rests = !isWanted && node.isIdle() && run.quiescence().mayRest();
@@ -461,7 +476,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         node.visit(!rests && run.quiescence().advise() ? host.timing().heartbeatTicks() : 0);
         afterTurn(run, false);
         if (rests
-                && diskBytes + applyBytes == 0
+                && node.backlogBytes() == 0
                 && !replica.isExecutedInMemory()
                 && node.isIdle()
                 && run.quiescence().mayRest()) {
@@ -483,7 +498,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
      * Performs the leader's part of moving a replica to another host. Returns whether the move needs ticks to make
      * progress.
      */
-    private boolean move(HostedNode<?, ?> node, Replica replica) {
+    private boolean move(GroupLoop node, Replica replica) {
         int number = entry.newest().number();
         if (ReplicaMover.isDone(entry, replica.register())
                 && replica.register().isMember(own.member())

@@ -1,44 +1,45 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.Codec;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
-import dev.multipaxos.Membership;
-import dev.multipaxos.NodeListener;
 import dev.multipaxos.Retention;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.Timing;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Quorums;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
-import dev.multipaxos.runtime.environment.Hosting;
+import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ChosenMembers;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotInput;
+import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.group.GroupStart;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.InterruptFlag;
-import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.Meters;
-import dev.multipaxos.runtime.loop.NodeSettings;
-import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.runtime.node.HostedNode;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.runtime.startup.MemberStart;
+import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.stored.SnapshotCodec;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,8 +68,19 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
      */
     private static final long COMPARE_MILLIS = 60_000;
 
-    private static final NodeListener NO_LISTENER = new NodeListener() {};
-    private static final Membership UNUSED = Membership.of(List.of());
+    private record Config<C, R>(
+            int node,
+            int group,
+            DurableStorage storage,
+            Transport transport,
+            Timing timing,
+            Limits limits,
+            Retention retention,
+            int version,
+            StateMachine<C, R> stateMachine,
+            Codec<C> commands,
+            Codec<R> answers)
+            implements GroupConfig<C, R> {}
 
     private final HostParts host;
     private final GroupType<S, C, R> type;
@@ -131,58 +143,52 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         return machine;
     }
 
-    /** Replays the group's part of the journal and returns the group's node. */
-    HostedNode<C, R> open(
+    /**
+     * Replays the group's part of the journal and returns the group's member on this host.
+     *
+     * @param environment creates the member's environment
+     */
+    GroupRuntime<C, R> open(
             GroupEntry entry,
             Placement own,
             S machine,
             GroupStorage storage,
-            RequestBudget requestBudget,
-            Hosting.Context shared)
+            Function<GroupConfig<C, R>, Environment> environment)
             throws StorageException {
-        Hosting hosting = new Hosting(requestBudget, host.callbacks(), meters, program(machine), shared);
-        JoinConfig joinConfig = new JoinConfig("", BootstrapConfigCodec.encode(founding(entry)), List.of(), List.of());
         int id = entry.id();
         storage.keep(id);
-        return HostedNode.open(
-                new NodeSettings<>(
-                        own.member(),
-                        entry.id(),
-                        UNUSED,
-                        "",
-                        storage,
-                        new GroupTransport(host.self(), id, host.transport()),
-                        host.timing(),
-                        limits,
-                        retention,
-                        host.settings().version(),
-                        false,
-                        false,
-                        NO_LISTENER,
-                        machine,
-                        type.commands(),
-                        type.answers(),
-                        joinConfig,
-                        0),
-                new Wiring() {
-                    @Override
-                    public TimeSource time() {
-                        return host.time();
-                    }
+        Config<C, R> config = new Config<>(
+                own.member(),
+                id,
+                storage,
+                new GroupTransport(host.self(), id, host.transport()),
+                host.timing(),
+                limits,
+                retention,
+                host.settings().version(),
+                machine,
+                type.commands(),
+                type.answers());
+        Wiring wiring = new Wiring() {
+            @Override
+            public TimeSource time() {
+                return host.time();
+            }
 
-                    @Override
-                    public long intervalMillis() {
-                        return COMPARE_MILLIS + id * 7L % COMPARE_MILLIS;
-                    }
-
-                    @Override
-                    public Hosting hosting() {
-                        return hosting;
-                    }
-                });
+            @Override
+            public long intervalMillis() {
+                return COMPARE_MILLIS + id * 7L % COMPARE_MILLIS;
+            }
+        };
+        return GroupStart.open(
+                config,
+                MemberStart.of(founding(entry)),
+                environment.apply(config),
+                wiring,
+                GroupStart.Progress.ignored());
     }
 
-    private synchronized BuildFingerprint program(S machine) {
+    synchronized BuildFingerprint program(StateMachine<?, ?> machine) {
         if (program == null) {
             program = BuildFingerprint.of(machine.getClass(), host.settings().version());
         }

@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.runtime.node.HostedNode;
+import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.spi.StorageException;
 
 /** Schedules a node's jobs on the host's shared threads whenever the jobs have work. */
@@ -13,7 +13,7 @@ final class NodeWork {
 
     private final HostParts host;
     private final PooledGroup pooledGroup;
-    private final HostedNode<?, ?> node;
+    private final GroupAssembly node;
     private final WorkerPool.Task apply;
     private final WorkerPool.Task check;
     private final WorkerPool.Task catchUp;
@@ -23,7 +23,7 @@ final class NodeWork {
     private volatile long transferDueNanos = Long.MAX_VALUE;
     private volatile long executingSinceNanos; // 0 while the state machine is idle
 
-    NodeWork(HostParts host, PooledGroup pooledGroup, HostedNode<?, ?> node, WorkerPool applying, WorkerPool checking) {
+    NodeWork(HostParts host, PooledGroup pooledGroup, GroupAssembly node, WorkerPool applying, WorkerPool checking) {
         this.host = host;
         this.pooledGroup = pooledGroup;
         this.node = node;
@@ -35,9 +35,7 @@ final class NodeWork {
 
     /** Schedules the work that one iteration of the node's event loop has produced. Only the loop may call this. */
     void afterTurn(long nowNanos) {
-        if (node.journal().hasWork()) {
-            host.writers().add(node.journal());
-        }
+
         if (node.apply().hasTasks()) {
             apply.scheduleAfterPush();
         }
@@ -51,7 +49,7 @@ final class NodeWork {
         // job tries to read that snapshot again.
         if (node.transfers().hasTasks()
                 || transferDueNanos <= nowNanos
-                || node.replica().isRebuilding()) {
+                || node.driver().replica().isRebuilding()) {
             transfer.scheduleAfterPush();
         }
     }

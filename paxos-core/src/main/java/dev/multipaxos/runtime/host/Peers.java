@@ -1,10 +1,12 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
 import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -86,7 +88,7 @@ final class Peers {
         HostHeartbeat.Sender sender = hostHeartbeat.sender();
         Envelope envelope = new Envelope(
                 self.cluster(), self.group(), from, self.node(), sender.storageId(), sender.life(), sender.position());
-        if (!host.catalogNode().admits(envelope)) {
+        if (!admits(envelope)) {
             return;
         }
         Peer peer = get(from);
@@ -161,5 +163,18 @@ final class Peers {
     /** {@return whether this host's last heartbeat reported that it can lead} */
     boolean isAble() {
         return wasAble;
+    }
+
+    /** {@return whether the catalog accepts a frame from another host} The catalog also records how far that host's journal has advanced. */
+    private boolean admits(Envelope envelope) {
+        GroupAssembly catalog = host.catalogNode().assembly();
+        if (catalog.handshake().problem(envelope.from(), envelope) != null) {
+            return false;
+        }
+        PeerStorageRecord news = catalog.handshake().recordToPersist(envelope.from());
+        if (news != null) {
+            catalog.storage().note(news, host.catalogNode().replica().promised());
+        }
+        return true;
     }
 }

@@ -6,7 +6,8 @@ import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.node.HostedNode;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
@@ -24,26 +25,30 @@ final class Quiescence {
 
     private final HostParts host;
     private final Peers peers;
-    private final HostedNode<?, ?> node;
+    private final GroupAssembly node;
     private final Replica replica;
     private GroupEntry entry;
     private long metEpoch = -1;
     private boolean isOrphaned = true; // Whether there is no leader to wait for.
     private @Nullable Claim claimed;
 
-    Quiescence(HostParts host, Peers peers, HostedNode<?, ?> node, GroupEntry entry) {
+    Quiescence(HostParts host, Peers peers, GroupAssembly node, GroupEntry entry) {
         this.host = host;
         this.peers = peers;
         this.node = node;
-        this.replica = node.replica();
+        this.replica = node.driver().replica();
         this.entry = entry;
-        node.trust(host.catalogNode());
+        // A group may be created while a member is offline. It therefore uses the feature levels that all hosts
+        // support,
+        // even if some of its members have not reported their own levels yet.
+        ClusterFeatureLevels agreed = host.catalogNode().assembly().execution().levels();
+        node.featureLevelUpgrade().trust(agreed);
     }
 
     /** Handles a change to the group's catalog entry. */
     void follow(GroupEntry now) {
         withdraw();
-        entry.placements().forEach(placement -> node.forget(placement.member()));
+        entry.placements().forEach(placement -> node.gate().reachable(placement.member(), false));
         entry = now;
         metEpoch = -1;
         claim(true);
@@ -61,11 +66,15 @@ final class Quiescence {
         for (Placement other : entry.placements()) {
             if (other.host() != host.self()
                     && peers.get(other.host()).lastStatus().life() != 0) {
-                node.meet(other.member(), host.catalogNode(), other.host(), isInTouch(other.member()));
+                // The members of a group perform no handshake. They use the handshake of the catalog with the other
+                // host.
+                node.handshake()
+                        .borrow(other.member(), host.catalogNode().assembly().handshake(), other.host());
+                node.gate().reachable(other.member(), isInTouch(other.member()));
             }
         }
         if (replica.leader() != 0 && !isInTouch(replica.leader())) {
-            node.handle(new Input.LeaderLost(false));
+            node.driver().handle(new Input.LeaderLost(false));
             isOrphaned = true;
         }
     }
@@ -141,13 +150,14 @@ final class Quiescence {
         if (heard != null) {
             int leader = heard.ballot().node();
             long storage = peers.get(Placement.hostOf(leader)).lastStatus().storageId();
-            node.handle(new Input.Received(
-                    leader, storage, new Message.Heartbeat(heard.ballot(), heard.chosenUpTo(), 0, 0, 0, 0)));
+            node.driver()
+                    .handle(new Input.Received(
+                            leader, storage, new Message.Heartbeat(heard.ballot(), heard.chosenUpTo(), 0, 0, 0, 0)));
         }
         isOrphaned &= replica.leader() == 0;
         if (isOrphaned && isFirstCandidate() && canElect()) {
             isOrphaned = false;
-            node.handle(new Input.LeaderLost(true));
+            node.driver().handle(new Input.LeaderLost(true));
             return false;
         }
         return true;

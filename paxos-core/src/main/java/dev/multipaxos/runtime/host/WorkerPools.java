@@ -1,9 +1,9 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.execution.ApplicationCode;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.loop.NodeThread;
-import dev.multipaxos.runtime.node.HostedNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -73,9 +73,7 @@ record WorkerPools(
                 String name = "paxos-" + host + "-" + workerPool.name() + (count == 1 ? "" : "-" + i);
                 Thread thread = new NodeThread(name, workerPool, failed);
                 threads.add(
-                        workerPool.equals(check)
-                                ? new Thread(null, thread, name, HostedNode.CHECK_STACK_BYTES)
-                                : thread);
+                        workerPool.equals(check) ? new Thread(null, thread, name, CommandCheck.STACK_BYTES) : thread);
             }
         }
         return threads;

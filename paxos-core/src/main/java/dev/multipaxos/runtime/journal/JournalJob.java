@@ -1,22 +1,19 @@
 package dev.multipaxos.runtime.journal;
 
-import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Meters;
-import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.wire.FeatureLevels;
-import dev.multipaxos.wire.stored.RecordCodec;
-import dev.multipaxos.wire.stored.RuntimeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * only after the records are durable and the {@link Driver} has been notified. A failure ends the journal thread and so
  * stops the node; no further record becomes durable.
  */
-public final class JournalJob implements Job, Driver.Journal {
+public final class JournalJob extends JournalQueue implements Job, JournalWrites {
 
     /** Determines when the event loop writes the journal itself. */
     public enum OnLoop {
@@ -66,11 +63,6 @@ public final class JournalJob implements Job, Driver.Journal {
         void expireCalls();
     }
 
-    /** An operation for the writer. */
-    private interface Task {
-        void run() throws StorageException;
-    }
-
     /**
      * The interval at which the journal thread checks for writes. If there were no writes, the thread notifies the
      * storage that the journal is idle.
@@ -86,9 +78,6 @@ public final class JournalJob implements Job, Driver.Journal {
      */
     private static final long CALM_BYTES_MAX = 64 << 10;
 
-    private static final int RECORD_OVERHEAD_BYTES = 64;
-
-    private final JournalWriter writer;
     private final Runnable wake;
     private final OnLoop onLoop;
     private final Context context;
@@ -126,7 +115,7 @@ public final class JournalJob implements Job, Driver.Journal {
      */
     public JournalJob(
             JournalWriter writer, Runnable wake, OnLoop onLoop, Context context, SyncLatency pace, Meters meters) {
-        this.writer = writer;
+        super(writer);
         this.wake = wake;
         this.onLoop = onLoop;
         this.context = context;
@@ -135,16 +124,11 @@ public final class JournalJob implements Job, Driver.Journal {
         this.syncRequest = writer::requestSync;
     }
 
-    /** {@return the writer, which publishes how much of the journal is durable} Any thread may call this. */
-    public JournalWriter writer() {
-        return writer;
-    }
-
     // ---- called by the event loop
 
     @Override
     public void append(Record record, Ballot promised) {
-        int bytes = RecordCodec.body(record).length() + RECORD_OVERHEAD_BYTES;
+        int bytes = bytes(record);
         backlogBytes.addAndGet(bytes);
         tasks.add(() -> {
             writer.append(record, promised);
@@ -166,55 +150,13 @@ public final class JournalJob implements Job, Driver.Journal {
         push();
     }
 
-    /**
-     * Appends a runtime record (a record that is not part of the protocol) after all earlier records. {@link
-     * JournalEvents#onNoted} is called when the record is durable. That may take a while, because this method requests
-     * no sync.
-     */
-    public void note(RuntimeRecord record, Ballot promised) {
-        addSlowTask(() -> writer.note(record, promised));
-    }
-
-    /** Appends a runtime record like {@link #note}, and requests a sync. */
-    public void noteNow(RuntimeRecord record, Ballot promised) {
-        note(record, promised);
+    @Override
+    void addSyncRequest() {
         tasks.add(syncRequest);
-        handOver();
     }
 
-    /**
-     * Truncates the journal up to a slot, like {@link DurableStorage#trim}. The truncation runs after all previously
-     * queued records have been written.
-     *
-     * @param keepBytes how much of the journal is retained for lagging members
-     * @param below a durable journal position; the part below it is corrupt, and need not be retained for lagging
-     *     members
-     */
-    public void trim(long upTo, long keepBytes, long below) {
-        addSlowTask(() -> writer.trim(upTo, keepBytes, below));
-    }
-
-    /** Switches the journal to the current encryption key, as {@link DurableStorage#rollJournal} does. */
-    public void roll() {
-        addSlowTask(writer::roll);
-    }
-
-    /** Records the feature levels that are required to open the storage, like {@link DurableStorage#require}. */
-    public void require(FeatureLevels levels) {
-        addSlowTask(() -> writer.require(levels));
-    }
-
-    /**
-     * Records in the storage why the other members permanently refuse this data directory. The record keeps the node
-     * from trying to use the directory again at later starts. {@link JournalEvents#onRefusalKept} is called afterwards.
-     * If the storage cannot record the reason, the members simply refuse the directory again.
-     */
-    public void refuse(StorageRefused refused) {
-        addSlowTask(() -> writer.refuse(refused));
-        handOver();
-    }
-
-    private void addSlowTask(Task task) {
+    @Override
+    void addSlowTask(Task task) {
         tasks.add(task);
         hasSlowTask = true;
     }
@@ -222,6 +164,7 @@ public final class JournalJob implements Job, Driver.Journal {
     /**
      * Submits the queued tasks. They are either written before this method returns, or passed to the journal thread.
      */
+    @Override
     public void handOver() {
         if (!tasks.hasNoUnpublished() && !(mayWriteOnLoop() && writeOnLoop())) {
             push();
@@ -234,17 +177,19 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /** {@return the bytes that wait to be written} Any thread may call this. */
+    @Override
     public long backlogBytes() {
         return backlogBytes.get();
     }
 
-    /** {@return the duration of the write in progress, in nanoseconds; 0 if there is none} Any thread may call this. */
+    @Override
     public long writingNanos() {
         long since = writingSinceNanos;
         return since == 0 ? 0 : Math.max(0, pace.now() - since);
     }
 
     /** Stops the thread after it has run the submitted tasks. Any thread may call this. */
+    @Override
     public void finish() {
         tasks.finish();
     }
@@ -357,6 +302,7 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /** Runs all submitted tasks. {@link #sync()} must be called next. */
+    @Override
     public void write() throws StorageException {
         StorageException met = failure;
         if (met != null) {
@@ -369,6 +315,14 @@ public final class JournalJob implements Job, Driver.Journal {
     /** Makes the appended records durable if a sync was requested, and wakes the loop. */
     public void sync() throws StorageException {
         wakeLoopIf(force());
+    }
+
+    @Override
+    public void sync(Supplier<DiskSpace> space) throws StorageException {
+        sync();
+        if (writer.space().level() != space.get().level()) {
+            idle(); // This refreshes the writer's view of the free space.
+        }
     }
 
     /**

@@ -7,16 +7,15 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.PendingProposals;
-import dev.multipaxos.runtime.environment.Hosting;
+import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.journal.DiskSpaceMonitor;
-import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.spi.DiskSpace;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Admission control: decides whether this node accepts more values, based on free disk space and on the backlogs of the
@@ -28,14 +27,14 @@ public final class AdmissionControl {
     public record Parts(
             Replica replica,
             Driver driver,
-            JournalJob storage,
+            JournalQueue storage,
             Applier apply,
             Batcher batcher,
             PendingProposals proposals,
             ClientService clients,
             Snapshots snapshots,
             NodeListener listener,
-            Hosting.@Nullable Context context,
+            Environment environment,
             PeerDiskStatus.Parts disks) {}
 
     /**
@@ -49,7 +48,7 @@ public final class AdmissionControl {
     private final Leadership leadership;
     private final DiskSpaceMonitor room;
     private final PeerDiskStatus disks;
-    private final Hosting.@Nullable Context context;
+
     private final int self;
     private final long backlogBytesMax;
     private final boolean isWitness;
@@ -57,7 +56,7 @@ public final class AdmissionControl {
     private boolean mayLead = true;
     private boolean leaving; // a leadership transfer was requested
 
-    public AdmissionControl(NodeSettings<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
+    public AdmissionControl(GroupConfig<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
         this.parts = parts;
         this.leadership = leadership;
         this.room = new DiskSpaceMonitor(settings.node(), parts.storage().writer()::space);
@@ -66,7 +65,7 @@ public final class AdmissionControl {
                 parts.disks(),
                 clock,
                 settings.timing().electionTimeout().toNanos());
-        this.context = parts.context();
+
         this.self = settings.node();
         this.isWitness = parts.apply().isWitness();
         this.hangNanos = HANG_ELECTIONS * settings.timing().electionTimeout().toNanos();
@@ -81,7 +80,7 @@ public final class AdmissionControl {
         return room.isShort()
                 || parts.storage().backlogBytes() > backlogBytesMax
                 || parts.apply().backlogBytes() > backlogBytesMax
-                || (context != null && context.isBehind(parts.apply().backlogBytes()));
+                || parts.environment().isBehind(parts.apply().backlogBytes());
     }
 
     /** {@return whether the disk is too full for more commands} */
@@ -113,7 +112,7 @@ public final class AdmissionControl {
     public void notice() {
         boolean hasChanged = room.hasChanged();
         boolean mustLead = parts.replica().register().mustLead(self);
-        boolean isHanging = (context == null ? parts.storage().writingNanos() : context.writingNanos()) >= hangNanos;
+        boolean isHanging = parts.storage().writingNanos() >= hangNanos;
         boolean may = !isWitness && (mustLead || !(room.isShort() || (isHanging && isBehind())));
         handOver(!may || (isHanging && !mustLead));
         if (may != mayLead && !(leaving && parts.replica().isHandingOver())) {

@@ -13,7 +13,7 @@ import dev.multipaxos.spi.Transport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The validated configuration of a node.
+ * The validated configuration of a member that has its own address: a standalone node, or the catalog of a host.
  *
  * @param node the node's id
  * @param group the node's group
@@ -55,7 +55,8 @@ public record NodeSettings<C, R>(
         Codec<C> commands,
         Codec<R> answers,
         @Nullable JoinConfig joinConfig,
-        int priority) {
+        int priority)
+        implements GroupConfig<C, R> {
 
     /** {@return this node's advertised address, {@code host:port}} */
     public String address() {

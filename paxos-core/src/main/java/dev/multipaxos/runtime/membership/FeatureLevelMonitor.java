@@ -4,7 +4,7 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
-import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
@@ -22,7 +22,7 @@ public final class FeatureLevelMonitor {
     /** The collaborators of this class. */
     public record Parts(
             Driver driver,
-            JournalJob storage,
+            JournalQueue storage,
             Handshake handshake,
             Batcher batcher,
             ClusterFeatureLevels levels,
@@ -90,7 +90,7 @@ public final class FeatureLevelMonitor {
      * Records the higher levels in the storage. Called before a vote for those levels is written, so that an older
      * version refuses to open a data directory that it cannot read.
      */
-    public static void requireOfStorage(JournalJob storage, ClusterFeatureLevels levels, FeatureLevels raised) {
+    public static void requireOfStorage(JournalQueue storage, ClusterFeatureLevels levels, FeatureLevels raised) {
         storage.require(levels.now().raisedTo(raised));
     }
 }

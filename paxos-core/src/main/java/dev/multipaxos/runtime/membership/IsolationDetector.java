@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.membership;
 
 import dev.multipaxos.runtime.leadership.Leadership;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
 import java.util.Set;
@@ -24,7 +24,7 @@ public final class IsolationDetector {
     private final long timeoutNanos;
     private long lastReceivedNanos;
 
-    public IsolationDetector(NodeSettings<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
+    public IsolationDetector(GroupConfig<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
         this.parts = parts;
         this.leadership = leadership;
         this.clock = clock;
@@ -32,17 +32,15 @@ public final class IsolationDetector {
         this.lastReceivedNanos = clock.nowNanos();
     }
 
-    /** Records that a peer has sent a message. */
-    public void resetTimer() {
-        lastReceivedNanos = clock.nowNanos();
-    }
-
     /** Reconnects to all connected peers if the timeout has elapsed. */
-    public void sweep() {
+    public void sweep(long lastFrameNanos) {
+        if (lastFrameNanos - lastReceivedNanos > 0) {
+            lastReceivedNanos = lastFrameNanos;
+        }
         if (leadership.isLeading() || parts.connected().get().isEmpty()) {
-            resetTimer();
+            lastReceivedNanos = clock.nowNanos();
         } else if (clock.nowNanos() - lastReceivedNanos >= timeoutNanos) {
-            resetTimer();
+            lastReceivedNanos = clock.nowNanos();
             parts.addresses().reconnect(parts.connected().get());
         }
     }

@@ -12,11 +12,11 @@ import dev.multipaxos.runtime.calls.ChangeCall;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.MembershipHandler;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
-import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.Handshake;
@@ -53,7 +53,7 @@ public final class MemberChanges implements MembershipHandler {
     public record Parts(
             Replica replica,
             Driver driver,
-            JournalJob storage,
+            JournalQueue storage,
             Outbox outbox,
             Handshake handshake,
             AddressBook addresses,
@@ -66,7 +66,8 @@ public final class MemberChanges implements MembershipHandler {
     /** A request that is not repeated within this time is dropped. */
     private static final long FORGET_NANOS = 2_000_000_000;
 
-    private final NodeSettings<?, ?> settings;
+    private final GroupConfig<?, ?> settings;
+    private final boolean hasJoined;
     private final NodeIdentity identity;
     private final Parts parts;
     private final Replica replica;
@@ -79,13 +80,15 @@ public final class MemberChanges implements MembershipHandler {
     private long lastSentNanos;
 
     public MemberChanges(
-            NodeSettings<?, ?> settings,
+            GroupConfig<?, ?> settings,
+            boolean hasJoined,
             NodeIdentity identity,
             Parts parts,
             Leadership leadership,
             PeerDiskStatus disks,
             TurnClock clock) {
         this.settings = settings;
+        this.hasJoined = hasJoined;
         this.identity = identity;
         this.parts = parts;
         this.replica = parts.replica();
@@ -270,9 +273,7 @@ public final class MemberChanges implements MembershipHandler {
                 && hasInvalidQuorums(
                         changeRequest, count)) { // zones are checked once each new node has reported its zone
             return invalidQuorumsMessage(changeRequest, count, "members");
-        } else if (identity.founding().members().size() == 1
-                && settings.joinConfig() == null
-                && identity.isFounder(identity.node())) {
+        } else if (identity.founding().members().size() == 1 && !hasJoined && identity.isFounder(identity.node())) {
             return "node " + identity.node()
                     + " bootstrapped the cluster alone, so starting it in the same way on an empty"
                     + " directory would bootstrap a second cluster beside the other members. Restart"

@@ -7,10 +7,10 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
-import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalQueue;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.LeaseClock;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
@@ -29,7 +29,7 @@ public final class MembershipMonitor {
     /** The collaborators of this class. */
     public record Parts(
             Replica replica,
-            JournalJob storage,
+            JournalQueue storage,
             Handshake handshake,
             AddressBook addresses,
             Supplier<Set<Integer>> connected,
@@ -39,7 +39,7 @@ public final class MembershipMonitor {
 
     private static final Logger LOG = NodeLog.of(MembershipMonitor.class);
 
-    private final NodeSettings<?, ?> settings;
+    private final GroupConfig<?, ?> settings;
     private final NodeIdentity identity;
     private final Parts parts;
     private final Replica replica;
@@ -51,7 +51,7 @@ public final class MembershipMonitor {
     private long removedNanos;
 
     public MembershipMonitor(
-            NodeSettings<?, ?> settings, NodeIdentity identity, Parts parts, LeaseClock lease, TurnClock clock) {
+            GroupConfig<?, ?> settings, NodeIdentity identity, Parts parts, LeaseClock lease, TurnClock clock) {
         this.settings = settings;
         this.identity = identity;
         this.parts = parts;

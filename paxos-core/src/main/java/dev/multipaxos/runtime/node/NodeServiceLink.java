@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.node;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.group.NodeRuntime;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.service.ServiceLink;
@@ -26,7 +26,7 @@ final class NodeServiceLink<C, R> implements ServiceLink<C, R> {
     private final Duration callDeadline;
     private volatile Supplier<FeatureLevels> levels = () -> FeatureLevels.NONE;
     private volatile int initialCommandBytesMax;
-    private volatile @Nullable NodeRuntime<C, R> node; // null until the node runs
+    private volatile @Nullable GroupRuntime<C, R> node; // null until the node runs
 
     NodeServiceLink(StateMachine<C, R> machine, Duration callDeadline) {
         this.machine = machine;
@@ -51,13 +51,13 @@ final class NodeServiceLink<C, R> implements ServiceLink<C, R> {
     }
 
     /** Connects the link, just before the node's threads start. */
-    void connect(NodeRuntime<C, R> to) {
+    void connect(GroupRuntime<C, R> to) {
         node = to;
     }
 
     @Override
     public CompletableFuture<R> callLeader(C request, Duration deadline) {
-        NodeRuntime<C, R> running = node;
+        GroupRuntime<C, R> running = node;
         return running == null
                 ? CompletableFuture.failedFuture(
                         new PaxosException.Unavailable("the node has not started; the request was not sent"))
@@ -66,7 +66,7 @@ final class NodeServiceLink<C, R> implements ServiceLink<C, R> {
 
     @Override
     public boolean isLeader() {
-        NodeRuntime<C, R> running = node;
+        GroupRuntime<C, R> running = node;
         return running != null && running.isLeader();
     }
 
@@ -82,7 +82,7 @@ final class NodeServiceLink<C, R> implements ServiceLink<C, R> {
 
     @Override
     public int commandBytesMax() {
-        NodeRuntime<C, R> running = node;
+        GroupRuntime<C, R> running = node;
         return running == null
                 ? Math.max(initialCommandBytesMax, levels.get().valueBytes())
                 : running.commandBytesMax();

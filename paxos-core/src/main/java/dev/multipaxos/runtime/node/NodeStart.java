@@ -3,34 +3,19 @@ package dev.multipaxos.runtime.node;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.runtime.execution.ChosenMembers;
-import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
-import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.execution.SlotExecution;
-import dev.multipaxos.runtime.group.EventDispatcher;
-import dev.multipaxos.runtime.group.NodeRuntime;
+import dev.multipaxos.runtime.group.GroupStart;
 import dev.multipaxos.runtime.group.Wiring;
-import dev.multipaxos.runtime.journal.CorruptionReporter;
 import dev.multipaxos.runtime.loop.JoinConfig;
-import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.peer.Address;
-import dev.multipaxos.runtime.peer.BootstrapCheck;
-import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.runtime.startup.EarlyTransport;
-import dev.multipaxos.runtime.startup.ProtocolNumbers;
-import dev.multipaxos.runtime.startup.RecoveredState;
-import dev.multipaxos.runtime.startup.StorageRecovery;
-import dev.multipaxos.service.RequestService;
-import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,9 +57,15 @@ public final class NodeStart {
             }
             NodeServiceLink<C, R> link = new NodeServiceLink<>(
                     settings.stateMachine(), settings.timing().callDeadline());
-            NodeRuntime<C, R> node = open(settings, Wiring.DIRECT, executed, link);
+            MemberStart start = MemberStart.of(settings);
+            int commandBytesMax = start.bootstrap().record().valueBytesMax();
+            NodeRuntime<C, R> node = new NodeRuntime<>(
+                    settings,
+                    start,
+                    Wiring.DIRECT,
+                    new GroupStart.Progress<>(executed, execution -> link.attach(execution, commandBytesMax)));
             run(settings, node, executed, link);
-            machine.runs(node);
+            machine.runs(node.group());
             runs = true;
             return node;
         } catch (Exception e) {
@@ -95,6 +86,20 @@ public final class NodeStart {
                 caller.interrupt();
             }
         }
+    }
+
+    /**
+     * Checks the required libraries and, for a joining node, discovers its cluster.
+     *
+     * @return the completed settings, whose transport may already be running
+     * @throws IOException if the cluster cannot be discovered; in that case, all resources have been released
+     */
+    public static <C, R> NodeSettings<C, R> complete(NodeSettings<C, R> configured) throws IOException {
+        checkLibraries(configured);
+        JoinConfig joinConfig = configured.joinConfig();
+        return joinConfig == null || joinConfig.foundingRecord().length() > 0
+                ? configured
+                : ClusterJoin.complete(configured, joinConfig);
     }
 
     /** Checks, before the first write, that the libraries supplied by the application are present and compatible. */
@@ -145,20 +150,21 @@ public final class NodeStart {
             throws IOException {
         try {
             listen(node);
-            link.connect(node);
+            link.connect(node.group());
             executed.set(true); // the first threads may execute commands even if a later thread fails to start
             node.run(); // the last step, so that an earlier failure leaves only storage and transport to close
         } catch (Throwable failure) {
             release(failure, node::close);
             // port 0 means that the transport was not started, or that another node started it
-            if (node.status().port() != 0) {
+            if (node.group().status().port() != 0) {
                 release(failure, settings.transport()::close);
             }
             throw failure;
         }
     }
 
-    static void listen(NodeRuntime<?, ?> node) throws IOException {
+    /** Starts the transport and connects to the other members. */
+    public static void listen(NodeRuntime<?, ?> node) throws IOException {
         try {
             node.listen();
         } catch (IOException e) {
@@ -167,45 +173,6 @@ public final class NodeStart {
                             + ". If another process or an unclosed node listens there, stop it; if the address does"
                             + " not belong to this machine, set the listen address with bind(\"0.0.0.0:port\")",
                     e);
-        }
-    }
-
-    /**
-     * Opens the storage, replays its contents, and assembles a node that is not yet running. The state machine is not
-     * attached as a {@link RequestService}.
-     *
-     * @throws StorageException if the storage cannot be opened or read
-     */
-    static <C, R> NodeRuntime<C, R> open(NodeSettings<C, R> settings, Wiring wiring) throws StorageException {
-        return open(settings, wiring, new AtomicBoolean(), null);
-    }
-
-    private static <C, R> NodeRuntime<C, R> open(
-            NodeSettings<C, R> settings, Wiring wiring, AtomicBoolean executed, @Nullable NodeServiceLink<C, R> link)
-            throws StorageException {
-        DurableStorage storage = settings.storage();
-        BootstrapCheck bootstrapCheck = BootstrapCheck.of(settings);
-        DurableStorage.Identity identity = storage.open(settings.node(), bootstrapCheck.encoded());
-        try { // from here on, this start owns the storage
-            Execution<C, R> execution = new Execution<>(
-                    settings.stateMachine(),
-                    settings.commands(),
-                    settings.answers(),
-                    new Sessions(wiring.sessions()),
-                    new ClusterFeatureLevels(settings.node(), BootstrapCheck.levels(settings, bootstrapCheck.record())),
-                    new ChosenMembers(ProtocolNumbers.configuration(bootstrapCheck.record())));
-            if (link != null) {
-                link.attach(execution, bootstrapCheck.record().valueBytesMax());
-            }
-            SlotExecution slots = wiring.execution(execution);
-            Mailbox<EventDispatcher> mailbox = new Mailbox<>(settings.limits().arrivingBytes());
-            storage.watch(new CorruptionReporter(settings.group(), mailbox));
-            RecoveredState recoveredState = new StorageRecovery(settings, bootstrapCheck, execution, slots, executed)
-                    .recover(identity, wiring.time());
-            return new NodeRuntime<>(settings, wiring, recoveredState, execution, slots, mailbox);
-        } catch (Throwable failure) {
-            release(failure, storage::close);
-            throw failure;
         }
     }
 

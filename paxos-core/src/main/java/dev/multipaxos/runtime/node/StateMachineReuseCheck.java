@@ -4,7 +4,7 @@ import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.runtime.group.NodeRuntime;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,7 @@ final class StateMachineReuseCheck {
         private final WeakReference<StateMachine<?, ?>> machine;
         private final int node;
         private boolean ended; // the start failed and the state machine is reusable; guarded by USES
-        private @Nullable WeakReference<NodeRuntime<?, ?>> runtime; // guarded by USES
+        private @Nullable WeakReference<GroupRuntime<?, ?>> runtime; // guarded by USES
 
         private Use(StateMachine<?, ?> machine, int node) {
             this.machine = new WeakReference<>(machine);
@@ -31,7 +31,7 @@ final class StateMachineReuseCheck {
         }
 
         /** Records that the start has succeeded. */
-        void runs(NodeRuntime<?, ?> started) {
+        void runs(GroupRuntime<?, ?> started) {
             synchronized (USES) {
                 runtime = new WeakReference<>(started);
             }
@@ -50,7 +50,7 @@ final class StateMachineReuseCheck {
         }
 
         private boolean isRunning() {
-            NodeRuntime<?, ?> started = runtime == null ? null : runtime.get();
+            GroupRuntime<?, ?> started = runtime == null ? null : runtime.get();
             return started != null && started.status().role() != Role.STOPPED;
         }
 

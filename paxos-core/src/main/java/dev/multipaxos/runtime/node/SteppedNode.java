@@ -7,8 +7,7 @@ import dev.multipaxos.MembershipChange;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.group.NodeAssembly;
-import dev.multipaxos.runtime.group.NodeRuntime;
+import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -32,11 +31,11 @@ import java.util.function.Supplier;
 public final class SteppedNode<C, R> {
 
     private final NodeRuntime<C, R> runtime;
-    private final NodeAssembly parts;
+    private final GroupAssembly parts;
 
     private SteppedNode(NodeRuntime<C, R> runtime) {
         this.runtime = runtime;
-        this.parts = runtime.assembly();
+        this.parts = runtime.group().assembly();
     }
 
     /**
@@ -48,7 +47,7 @@ public final class SteppedNode<C, R> {
      */
     public static <C, R> SteppedNode<C, R> start(NodeSettings<C, R> settings, Wiring wiring)
             throws StorageException, IOException {
-        NodeRuntime<C, R> runtime = NodeStart.open(settings, wiring);
+        NodeRuntime<C, R> runtime = NodeRuntime.open(settings, wiring);
         runtime.listen();
         return new SteppedNode<>(runtime);
     }
@@ -57,7 +56,7 @@ public final class SteppedNode<C, R> {
 
     /** Proposes a command, like {@link dev.multipaxos.PaxosNode#propose(Object, Duration)}. */
     public CompletableFuture<R> propose(C command, Duration deadline) {
-        return runtime.propose(command, deadline);
+        return runtime.group().propose(command, deadline);
     }
 
     /**
@@ -65,12 +64,12 @@ public final class SteppedNode<C, R> {
      */
     public <T> CompletableFuture<T> readAt(
             Freshness freshness, Function<StateMachine.Context, T> query, Duration deadline) {
-        return runtime.read(freshness, query, deadline);
+        return runtime.group().read(freshness, query, deadline);
     }
 
     /** Runs a read, like {@link dev.multipaxos.PaxosNode#read(Consistency, Supplier, Duration)}. */
     public <T> CompletableFuture<T> read(Consistency consistency, Supplier<T> query, Duration deadline) {
-        return runtime.read(Freshness.of(consistency), at -> query.get(), deadline);
+        return runtime.group().read(Freshness.of(consistency), at -> query.get(), deadline);
     }
 
     /**
@@ -79,7 +78,7 @@ public final class SteppedNode<C, R> {
      * @return the slot of the snapshot
      */
     public CompletableFuture<Long> snapshot() {
-        return runtime.snapshot();
+        return runtime.group().snapshot();
     }
 
     /**
@@ -89,12 +88,12 @@ public final class SteppedNode<C, R> {
      * @return the id of the new leader
      */
     public CompletableFuture<Integer> transferLeadership(int to, Duration deadline) {
-        return runtime.transferLeadership(to, deadline);
+        return runtime.group().transferLeadership(to, deadline);
     }
 
     /** Requests a membership change, like {@link dev.multipaxos.PaxosNode#members}. */
     public MembershipChange changeMembers(Members.Request request) {
-        return runtime.changeMembers(request);
+        return runtime.group().changeMembers(request);
     }
 
     // ---- the loop
@@ -106,19 +105,19 @@ public final class SteppedNode<C, R> {
 
     /** {@return when a turn is due even without events, on the clock of {@link TimeSource#nanoTime}} */
     public long nextTickNanos() {
-        return parts.loop().nextTickNanos();
+        return runtime.loop().nextTickNanos();
     }
 
     /** Runs one turn of the loop. */
     public void turn() {
-        parts.loop().turn();
+        runtime.loop().turn();
     }
 
     // ---- the journal
 
     /** {@return whether records wait to be written} */
     public boolean hasRecords() {
-        return parts.storage().hasWork();
+        return runtime.journal().hasWork();
     }
 
     /**
@@ -127,7 +126,7 @@ public final class SteppedNode<C, R> {
      * @throws StorageException if the records cannot be written
      */
     public void write() throws StorageException {
-        parts.storage().write();
+        runtime.journal().write();
     }
 
     /**
@@ -136,7 +135,7 @@ public final class SteppedNode<C, R> {
      * @throws StorageException if the sync fails
      */
     public void sync() throws StorageException {
-        parts.storage().sync();
+        runtime.journal().sync();
     }
 
     /**
@@ -146,7 +145,7 @@ public final class SteppedNode<C, R> {
      * @throws StorageException if the storage fails
      */
     public void idle() throws StorageException {
-        parts.storage().idle();
+        runtime.journal().idle();
     }
 
     /** {@return whether a member's catch-up request waits for values that are no longer in memory} */
@@ -217,7 +216,7 @@ public final class SteppedNode<C, R> {
      * confirm the storage id.
      */
     public boolean isConfirmed() {
-        return parts.loop().isConfirmed();
+        return parts.founding().isOver();
     }
 
     /** {@return whether the node would serve a read now without contacting other members} */

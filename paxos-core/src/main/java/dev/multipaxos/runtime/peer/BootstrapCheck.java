@@ -4,6 +4,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Quorums;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.spi.StorageException;
@@ -101,7 +102,8 @@ public record BootstrapCheck(
         }
     }
 
-    private static BootstrapCheck of(BootstrapConfig record) {
+    /** {@return the check for a configuration that is given and not stored} */
+    public static BootstrapCheck of(BootstrapConfig record) {
         return new BootstrapCheck(record, BootstrapConfigCodec.encode(record), record, record);
     }
 
@@ -135,7 +137,7 @@ public record BootstrapCheck(
      * Computes the feature levels that a node supports. Size limits are included only if they exceed the limits in the
      * founding record.
      */
-    public static FeatureLevels levels(NodeSettings<?, ?> settings, BootstrapConfig founded) {
+    public static FeatureLevels levels(GroupConfig<?, ?> settings, BootstrapConfig founded) {
         Limits limits = settings.limits();
         return new FeatureLevels(
                 FeatureLevels.KNOWN,

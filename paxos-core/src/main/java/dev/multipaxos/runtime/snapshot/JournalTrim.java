@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.Retention;
-import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.NodeLog;
 import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
@@ -18,7 +18,7 @@ public final class JournalTrim {
 
     private final int self;
     private final Retention retention;
-    private final JournalJob storage;
+    private final JournalQueue storage;
     private final LongUnaryOperator lowestNeeded;
     private final LongConsumer snapshotted;
     private final JournalHold hold;
@@ -48,7 +48,7 @@ public final class JournalTrim {
             int self,
             Retention retention,
             InitialSnapshotState initialSnapshotState,
-            JournalJob storage,
+            JournalQueue storage,
             LongUnaryOperator lowestNeeded,
             LongConsumer snapshotted) {
         this.self = self;

@@ -4,10 +4,10 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.LogReader;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.spi.SnapshotStore;
@@ -91,7 +91,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
      */
     public TransferJob(
             NodeIdentity identity,
-            NodeSettings<?, ?> settings,
+            GroupConfig<?, ?> settings,
             JournalWriter storage,
             int partBytesMax,
             LongSupplier covered,

@@ -6,7 +6,7 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Voter;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
@@ -46,7 +46,7 @@ public final class ProtocolNumbers {
      *
      * @param agreed the levels that all members support
      */
-    public static Parameters parameters(NodeSettings<?, ?> settings, NodeIdentity identity, FeatureLevels agreed) {
+    public static Parameters parameters(GroupConfig<?, ?> settings, NodeIdentity identity, FeatureLevels agreed) {
         Limits limits = settings.limits();
         Timing timing = settings.timing();
         // Values are added to a chunk until it reaches the chunk size, so the last value may exceed that size. The

@@ -31,7 +31,7 @@ import org.slf4j.Logger;
  *
  * <p>Owned by the event loop. Responses arrive on the transport's threads.
  */
-public final class SeedCheck {
+public final class SeedCheck implements Participation {
     private static final Logger LOG = NodeLog.of(SeedCheck.class);
 
     /** The timeout of a round of requests, and the interval between rounds. */
@@ -75,11 +75,12 @@ public final class SeedCheck {
     }
 
     /** {@return whether the node must stay out of the protocol because the first round of requests has not ended} */
+    @Override
     public boolean isPending() {
         return pending && (!confirmed || soleMemberTop >= 0);
     }
 
-    /** {@return whether the node is the only member, and must not elect itself or serve reads yet} */
+    @Override
     public boolean holdsSoleMember() {
         return pending && soleMemberTop >= 0;
     }

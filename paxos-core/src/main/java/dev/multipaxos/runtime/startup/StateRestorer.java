@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.startup;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 final class StateRestorer {
     private static final Logger LOG = NodeLog.of(StateRestorer.class);
 
-    private final NodeSettings<?, ?> settings;
+    private final GroupConfig<?, ?> settings;
     private final Execution<?, ?> execution;
     private final long trimmedUpTo;
     private final SnapshotStore store;
@@ -34,7 +34,7 @@ final class StateRestorer {
      * @param execution the state to restore
      * @param trimmedUpTo the slot up to which the log alone cannot rebuild the state
      */
-    StateRestorer(NodeSettings<?, ?> settings, BootstrapConfig founding, Execution<?, ?> execution, long trimmedUpTo) {
+    StateRestorer(GroupConfig<?, ?> settings, BootstrapConfig founding, Execution<?, ?> execution, long trimmedUpTo) {
         this.settings = settings;
         this.execution = execution;
         this.trimmedUpTo = trimmedUpTo;

@@ -14,8 +14,8 @@ import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.execution.Stateless;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.RecordAppender;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
@@ -45,8 +45,9 @@ import org.slf4j.Logger;
 public final class StorageRecovery {
     private static final Logger LOG = NodeLog.of(StorageRecovery.class);
 
-    private final NodeSettings<?, ?> settings;
+    private final GroupConfig<?, ?> settings;
     private final DurableStorage storage;
+    private final MemberStart start;
     private final BootstrapCheck founded;
     private final Execution<?, ?> execution;
     private final SlotExecution slots;
@@ -59,20 +60,21 @@ public final class StorageRecovery {
      * Creates the recovery.
      *
      * @param settings the node's settings, with an open storage
-     * @param founded the storage's bootstrap configuration
+     * @param start the storage's bootstrap configuration, and the member's own address
      * @param execution the state to restore from a snapshot
      * @param slots executes the slots after the snapshot
      * @param executed set as soon as the state machine may have been modified
      */
     public StorageRecovery(
-            NodeSettings<?, ?> settings,
-            BootstrapCheck founded,
+            GroupConfig<?, ?> settings,
+            MemberStart start,
             Execution<?, ?> execution,
             SlotExecution slots,
             AtomicBoolean executed) {
         this.settings = settings;
         this.storage = settings.storage();
-        this.founded = founded;
+        this.start = start;
+        this.founded = start.bootstrap();
         this.execution = execution;
         this.slots = slots;
         this.executed = executed;
@@ -153,10 +155,10 @@ public final class StorageRecovery {
                 .restartedAt(restartPoint(journal, opened, lifeId))
                 .reading(BootstrapCheck.levels(settings, bootstrapCheck.record()))
                 .at(
-                        settings.address(),
-                        settings.priority(),
+                        start.address(),
+                        start.priority(),
                         settings.stateMachine() instanceof Stateless ? Contact.Kind.WITNESS : Contact.Kind.STATE,
-                        settings.zone());
+                        start.zone());
         checkVotes(durable);
         InitialSnapshotState initialSnapshotState = new InitialSnapshotState(
                 begin.snapshot(),
@@ -206,7 +208,7 @@ public final class StorageRecovery {
         try {
             Requirement requirement = Requirement.decode(required);
             execution.levels().check("Its storage", requirement.levels());
-            if (!requirement.refusal().isEmpty() && !settings.forgetsRefusal()) {
+            if (!requirement.refusal().isEmpty() && !start.forgetsRefusal()) {
                 if (requirement.differs()) {
                     throw new StorageRefused(
                             StorageRefused.Reason.DIFFERENT_STATE,

@@ -4,7 +4,7 @@ import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -36,7 +36,7 @@ final class StoreCheck {
         EXISTING_DATA
     }
 
-    private final NodeSettings<?, ?> settings;
+    private final GroupConfig<?, ?> settings;
     private final Kind kind;
     private final long storeSlot;
     private final long storeMillis;
@@ -61,7 +61,7 @@ final class StoreCheck {
      * @throws StorageException {@code FOREIGN} if the node must not use the store
      */
     StoreCheck(
-            NodeSettings<?, ?> settings,
+            GroupConfig<?, ?> settings,
             BootstrapCheck bootstrapCheck,
             long storageId,
             Execution<?, ?> execution,

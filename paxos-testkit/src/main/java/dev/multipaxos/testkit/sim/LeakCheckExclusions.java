@@ -40,7 +40,7 @@ final class LeakCheckExclusions {
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse
             PaxosNode$Builder *
-            runtime.group.NodeThreads applications jobs
+            runtime.node.NodeThreads applications jobs
             transport.netty.client.Callbacks createdThreads
             transport.netty.io.EventLoops started
             transport.netty.io.FrameDecoder bodyBytesMax
@@ -89,12 +89,12 @@ final class LeakCheckExclusions {
             runtime.leadership.Leadership leader
             runtime.calls.LeaderCalls leader
             runtime.group.PeerMessageDispatcher sender
-            runtime.group.NodeRuntime port
+            runtime.node.NodeEnvironment port
             runtime.calls.ClientQueries members
             runtime.calls.ClientService members publishedMembers
             runtime.journal.JournalMetadata installed pinned
             runtime.membership.MembershipMonitor *
-            runtime.group.NodeRuntime changes
+            runtime.group.GroupRuntime changes
             runtime.leadership.LeaderPriority *
             runtime.startup.SeedCheck foreign seeds soleMemberTop
             runtime.membership.SeedSearch left seeds turn

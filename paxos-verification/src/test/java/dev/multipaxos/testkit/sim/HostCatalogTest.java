@@ -46,7 +46,7 @@ class HostCatalogTest {
     }
 
     private void leadCatalog(int host) {
-        world.await(world.host(host).runtime().catalogNode().calls().transferLeadership(host, SteppedHosts.TIMEOUT));
+        world.await(world.host(host).runtime().catalogNode().transferLeadership(host, SteppedHosts.TIMEOUT));
     }
 
     @Test

@@ -139,7 +139,7 @@ final class HostInvariantChecker implements PeerFrames {
         int group = at.machine().group;
         int command = commandGroups.size();
         commandGroups.add(group);
-        return answered(group, 1, at.node().calls().propose(Ledger.command(command, timer), deadline))
+        return answered(group, 1, at.node().propose(Ledger.command(command, timer), deadline))
                 .whenComplete((index, failure) -> {
                     if (failure == null) {
                         acknowledged++;
@@ -158,7 +158,7 @@ final class HostInvariantChecker implements PeerFrames {
     CompletableFuture<Long> read(HostedGroup.Open<Ledger, Long, Long> at, Duration deadline) {
         Freshness linearizable = Freshness.of(Consistency.LINEARIZABLE);
         Ledger ledger = at.machine();
-        return answered(ledger.group, 0, at.node().calls().read(linearizable, context -> ledger.count, deadline));
+        return answered(ledger.group, 0, at.node().read(linearizable, context -> ledger.count, deadline));
     }
 
     /**

@@ -78,8 +78,7 @@ class HostJournalCompactionTest {
         SteppedHost host = bootstrapWithGroups(1);
         world.awaitQuiescence();
         host.stall(SteppedHost.STORAGE, world.elections(2));
-        CompletableFuture<Long> taken =
-                requireNonNull(host.open("g0")).node().calls().snapshot();
+        CompletableFuture<Long> taken = requireNonNull(host.open("g0")).node().snapshot();
         world.pass(world.elections(1));
         assertThat(taken).isNotDone();
         world.await(taken);
@@ -138,7 +137,7 @@ class HostJournalCompactionTest {
             world.pass(world.elections(1));
             // Stall the host's disk, so that its catalog drops the group before the group's files are deleted. After
             // the power loss, the host then has files of a group that it does not know.
-            world.await(other.runtime().catalogNode().calls().transferLeadership(other.id, SteppedHosts.TIMEOUT));
+            world.await(other.runtime().catalogNode().transferLeadership(other.id, SteppedHosts.TIMEOUT));
             host.stall(SteppedHost.STORAGE, world.elections(2));
             host.losePowerIn(operation);
             world.await(other.calls().remove("large", false));

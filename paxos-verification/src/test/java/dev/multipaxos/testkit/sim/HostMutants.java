@@ -135,7 +135,7 @@ final class HostMutants {
                                 "host/Quiescence",
                                 "TIMERS_WAIT_FOR_ALL_HOSTS",
                                 "the timers of a new group do not fire while one of its hosts is offline",
-                                "node.trust(host.catalogNode());",
+                                "node.featureLevelUpgrade().trust(agreed);",
                                 "")
                         .foundBy(REST + "timers_fire_in_a_group_that_was_created_while_one_of_its_hosts_was_offline"),
                 Mutant.runtime(
@@ -210,19 +210,19 @@ final class HostMutants {
                                 "false")
                         .foundBy(REST + "a_quiescent_group_wakes_for_its_timer_even_an_hour_later"),
                 Mutant.runtime(
-                                "node/HostedNode",
+                                "host/GroupEnvironment",
                                 "HOLDING_SESSION_LAPSES",
                                 "an idle session is not renewed although the state machine tracks the end"
                                         + " of sessions",
-                                "!LogEvents.handlesSessionEnd(settings.stateMachine())",
-                                "true")
+                                "LogEvents.handlesSessionEnd(config.stateMachine())",
+                                "false")
                         .foundBy(REST + "a_host_renews_a_session_that_the_state_machine_tracks_until_the_host_dies"),
                 Mutant.runtime(
-                                "node/HostedNode",
+                                "host/GroupEnvironment",
                                 "IDLE_SESSION_RENEWED",
                                 "every idle session is renewed, which keeps its group awake",
-                                "!LogEvents.handlesSessionEnd(settings.stateMachine())",
-                                "false")
+                                "LogEvents.handlesSessionEnd(config.stateMachine())",
+                                "true")
                         .foundBy(REST
                                 + "an_untracked_session_expires_without_traffic_and_the_next_call_opens_a_new_one"),
                 Mutant.runtime(

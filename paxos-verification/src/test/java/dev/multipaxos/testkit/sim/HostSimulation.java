@@ -236,12 +236,12 @@ final class HostSimulation {
      * only if the group is not the catalog and the disk has no corruption.
      */
     private static boolean keepsLogInPlace(SteppedHost host) {
-        return host.runtime().catalogNode().transfers().lowestNeeded(0) != Long.MAX_VALUE
+        return host.runtime().catalogNode().assembly().transfers().lowestNeeded(0) != Long.MAX_VALUE
                 || (host.disk.isDamaged()
                         && host.runtime().groups().stream()
                                 .map(HostedGroup::running)
-                                .anyMatch(open ->
-                                        open != null && open.node().transfers().lowestNeeded(0) != Long.MAX_VALUE));
+                                .anyMatch(open -> open != null
+                                        && open.node().assembly().transfers().lowestNeeded(0) != Long.MAX_VALUE));
     }
 
     /**

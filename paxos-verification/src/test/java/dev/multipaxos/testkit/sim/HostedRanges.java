@@ -210,7 +210,7 @@ final class HostedRanges implements World {
                 group,
                 false,
                 new PaxosException.OutcomeUnknown("its host is silent"),
-                (open, left) -> open.node().calls().propose(command, left));
+                (open, left) -> open.node().propose(command, left));
     }
 
     @Override
@@ -221,8 +221,7 @@ final class HostedRanges implements World {
                 group,
                 reach == Groups.Reach.LEADER,
                 new PaxosException.Unavailable("its host is silent"),
-                (open, left) ->
-                        open.node().calls().read(freshness, at -> open.machine().query(query), left));
+                (open, left) -> open.node().read(freshness, at -> open.machine().query(query), left));
     }
 
     /**

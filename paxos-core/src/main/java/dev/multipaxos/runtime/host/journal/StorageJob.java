@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.Retention;
-import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalWrites;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -24,9 +24,9 @@ public final class StorageJob implements Job {
 
     private final SharedJournal journal;
     private final JournalCompaction sweep;
-    private final BatchQueue<JournalJob> writers;
+    private final BatchQueue<JournalWrites> writers;
     private final TimeSource time;
-    private final List<JournalJob> taken = new ArrayList<>();
+    private final List<JournalWrites> taken = new ArrayList<>();
     private final List<Leaving> leaving = new ArrayList<>();
     private boolean isIdle;
     private volatile long writingSinceNanos; // 0 while no write is in progress.
@@ -39,7 +39,7 @@ public final class StorageJob implements Job {
      */
     public StorageJob(
             SharedJournal journal,
-            BatchQueue<JournalJob> writers,
+            BatchQueue<JournalWrites> writers,
             Retention retention,
             Runnable swept,
             TimeSource time) {
@@ -96,18 +96,15 @@ public final class StorageJob implements Job {
         // snapshot.
         journal.runStorageTasks();
         writers.poll(taken);
-        for (JournalJob group : taken) {
+        for (JournalWrites group : taken) {
             group.write();
         }
     }
 
     /** Makes the appended records durable if any group has requested a sync, and notifies the groups. */
     public void sync() throws StorageException {
-        for (JournalJob group : taken) {
-            group.sync();
-            if (group.writer().space().level() != journal.space().level()) {
-                group.idle(); // This refreshes the group's view of the free space.
-            }
+        for (JournalWrites group : taken) {
+            group.sync(journal::space);
         }
         taken.clear();
         journal.notifyDurable();

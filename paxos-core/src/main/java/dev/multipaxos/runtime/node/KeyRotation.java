@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.group;
+package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.calls.Callbacks;

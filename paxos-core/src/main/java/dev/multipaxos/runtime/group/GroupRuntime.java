@@ -5,18 +5,17 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.LogSlot;
 import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
-import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.StopSafety;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
+import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.Callbacks;
@@ -28,26 +27,16 @@ import dev.multipaxos.runtime.calls.SlotsCall;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
 import dev.multipaxos.runtime.calls.WatchCall;
-import dev.multipaxos.runtime.environment.Hosting;
-import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.execution.ReplacedJar;
-import dev.multipaxos.runtime.execution.SlotExecution;
+import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.leadership.Leadership;
-import dev.multipaxos.runtime.loop.HealthLog;
-import dev.multipaxos.runtime.loop.ListenerDispatcher;
-import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.Meters;
-import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.snapshot.Snapshots;
-import dev.multipaxos.runtime.startup.ClusterJoin;
-import dev.multipaxos.runtime.startup.RecoveredState;
-import dev.multipaxos.spi.EncryptionStatus;
-import dev.multipaxos.spi.StorageException;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -55,113 +44,47 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * A running node, which accepts calls and manages its own shutdown. Either a failure or {@link #close} causes the
- * shutdown, which happens once and in a fixed order. First, the node rejects new calls, ends the event loop, fails all
- * pending calls and closes the transport. Then the journal and the state machine finish their current work. Finally,
- * {@link #close} closes the storage. Thread-safe.
+ * One member of one group: its components, the calls that it accepts, and its status. The member has no threads and no
+ * port. Its {@link Environment} provides the shared services, and the owner of the environment runs the steps of the
+ * {@link EventLoop} and the jobs. Thread-safe, except where stated otherwise.
  *
  * @param <C> the command type
  * @param <R> the result type
  */
-public final class NodeRuntime<C, R> {
-    private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
+public final class GroupRuntime<C, R> {
 
-    /** The maximum time that a closing leader waits for another member to take over. */
-    private static final long TRANSFER_TIMEOUT_NANOS = 1_000_000_000;
-
-    private final NodeSettings<C, R> settings;
+    private final GroupConfig<C, R> settings;
+    private final Environment environment;
     private final TimeSource time;
-    private final NodeAssembly assembly;
-    private final NodeThreads threads;
+    private final GroupAssembly assembly;
     private final Callbacks callbacks;
-    private final ListenerDispatcher listenerDispatcher;
     private final Meters meters;
-    private final HealthLog health;
     private final RequestBudget requestBudget;
-    private final boolean isHosted;
     private final AtomicLong changes = new AtomicLong(); // the number of membership changes requested so far
     private final AtomicReference<@Nullable StopReason> ending = new AtomicReference<>();
-    private final AtomicBoolean closing = new AtomicBoolean(); // a dedicated thread is closing the node
-    private boolean released; // guarded by this
-    private int port;
 
-    public NodeRuntime(
-            NodeSettings<C, R> settings,
-            Wiring wiring,
-            RecoveredState recoveredState,
-            Execution<C, R> execution,
-            SlotExecution slots,
-            Mailbox<EventDispatcher> mailbox) {
-        this.time = wiring.time();
-        Hosting hosting = wiring.hosting();
-        this.isHosted = hosting != null;
-        this.meters = hosting == null ? new Meters(settings.node(), time) : hosting.meters();
-        this.listenerDispatcher = new ListenerDispatcher(settings.node(), settings.listener(), meters);
-        this.settings = withListener(settings, listenerDispatcher);
-        this.requestBudget = hosting == null
-                ? new RequestBudget(
-                        settings.limits().pendingCalls(), settings.limits().pendingBytes())
-                : hosting.requestBudget();
-        this.health = new HealthLog(settings.node(), () -> status().health(), time.nanoTime());
-        this.assembly = new NodeAssembly(
-                this.settings, wiring, recoveredState, execution, slots, mailbox, requestBudget, meters, new Host());
-        this.threads = new NodeThreads(
-                settings.node(), settings.stateMachine().getClass().getClassLoader());
-        this.callbacks =
-                hosting == null ? new Callbacks(assembly.apply(), assembly.snapshotJob()) : hosting.callbacks();
-    }
-
-    private static <C, R> NodeSettings<C, R> withListener(NodeSettings<C, R> all, NodeListener listener) {
-        return new NodeSettings<>(
-                all.node(),
-                all.group(),
-                all.membership(),
-                all.bind(),
-                all.storage(),
-                all.transport(),
-                all.timing(),
-                all.limits(),
-                all.retention(),
-                all.version(),
-                all.forcesOnLoop(),
-                all.forgetsRefusal(),
-                listener,
-                all.stateMachine(),
-                all.commands(),
-                all.answers(),
-                all.joinConfig(),
-                all.priority());
-    }
-
-    /** Creates and starts the threads. This is the last step of starting a node. */
-    public void run() {
-        callbacks.begin(threads.forCallbacks("callbacks"));
-        listenerDispatcher.begin(threads.forCallbacks("listener"));
-        threads.run(assembly.threads(settings.transport().host(), this::fail));
-    }
-
-    /** Starts accepting connections, and connects to the peers. */
-    public void listen() throws IOException {
-        port = settings.transport().start(settings.bind(), settings.limits().frameBytes(), assembly.gate());
-        assembly.addresses().begin();
+    GroupRuntime(
+            GroupConfig<C, R> settings,
+            Environment environment,
+            TimeSource time,
+            Function<Supplier<NodeStatus>, GroupAssembly> assemble) {
+        this.settings = settings;
+        this.environment = environment;
+        this.time = time;
+        this.meters = environment.meters();
+        this.requestBudget = environment.requestBudget();
+        this.assembly = assemble.apply(this::status);
+        this.callbacks = environment.callbacks(assembly.apply(), assembly.snapshotJob());
     }
 
     /** Implements {@link dev.multipaxos.PaxosNode#propose(Object, Duration)}. */
@@ -220,7 +143,7 @@ public final class NodeRuntime<C, R> {
                     new PaxosException.Unavailable("the deadline has passed; the request was not sent"));
         }
         Bytes payload = settings.commands().encode(request);
-        String problem = assembly.loop().parts().memberRequests().sizeProblem("request", payload);
+        String problem = assembly.memberRequests().sizeProblem("request", payload);
         if (problem != null) {
             return CompletableFuture.failedFuture(new PaxosException.NotExecuted(problem));
         } else if (!requestBudget.enter(1, payload.length())) {
@@ -231,7 +154,7 @@ public final class NodeRuntime<C, R> {
 
     /** Implements {@link dev.multipaxos.service.ServiceLink#isLeader}. */
     public boolean isLeader() {
-        return assembly.loop().parts().leaderCalls().leader() == settings.node();
+        return assembly.leaderCalls().leader() == settings.node();
     }
 
     /** Implements {@link dev.multipaxos.service.ServiceLink#commandBytesMax}. */
@@ -259,46 +182,13 @@ public final class NodeRuntime<C, R> {
         return snapshot(false);
     }
 
-    private CompletableFuture<Long> snapshot(boolean finishesKeyRotation) {
+    /** Takes a snapshot. If it finishes a key rotation, the log is trimmed up to the snapshot. */
+    public CompletableFuture<Long> snapshot(boolean finishesKeyRotation) {
         if (!requestBudget.enter(1, 0)) {
             return refused(overloaded());
         }
         SnapshotCall call = new SnapshotCall(settings.node(), requestBudget, finishesKeyRotation);
         return submit(call);
-    }
-
-    /**
-     * Implements {@link dev.multipaxos.PaxosNode#finishKeyRotation}.
-     *
-     * @return the encryption status of the storage after the rotation
-     */
-    public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
-        KeyRotation rotation = new KeyRotation(
-                settings.node(), settings.storage(), assembly.apply().isWitness(), () -> snapshot(true), ending::get);
-        return rotation.start(threads.forCallbacks("key-rotation"), callbacks, deadline(deadline) - time.nanoTime());
-    }
-
-    /**
-     * Implements {@link dev.multipaxos.PaxosNode#checkStopSafety}.
-     *
-     * @param deadline how long each member has to respond
-     */
-    public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
-        long timeoutNanos = deadline(deadline) - time.nanoTime();
-        StopReason why = ending.get();
-        if (why != null) {
-            return refused(why.exception(false));
-        }
-        Map<Integer, String> others = new TreeMap<>(assembly.addresses().members());
-        others.remove(settings.node());
-        Bytes hello =
-                ClusterJoin.clientHello(settings.group(), assembly.identity().cluster());
-        return new StatusSurvey(settings.transport(), hello)
-                .collect(others, timeoutNanos)
-                .thenApplyAsync(
-                        responses -> StopSafety.of(Stream.concat(Stream.of(status()), responses.stream())
-                                .toList()),
-                        callbacks::execute);
     }
 
     /** Implements {@link dev.multipaxos.PaxosNode#members}. */
@@ -351,7 +241,8 @@ public final class NodeRuntime<C, R> {
                 new SlotsCall(requestBudget, count, deadline(settings.timing().callDeadline())));
     }
 
-    private long deadline(Duration deadline) {
+    /** {@return the time at which a call with this timeout expires} */
+    public long deadline(Duration deadline) {
         if (deadline.isNegative() || deadline.isZero()) {
             throw new IllegalArgumentException("the deadline must be positive but is " + deadline);
         }
@@ -381,7 +272,7 @@ public final class NodeRuntime<C, R> {
     }
 
     /** Fails a call that was rejected before it reached the loop. */
-    private <T> CompletableFuture<T> refused(PaxosException cause) {
+    public <T> CompletableFuture<T> refused(PaxosException cause) {
         meters.report(meter -> meter.callFailed(cause));
         return CompletableFuture.failedFuture(cause);
     }
@@ -398,10 +289,10 @@ public final class NodeRuntime<C, R> {
 
     /** {@return the node's current status} */
     public NodeStatus status() {
-        Leadership.View view = assembly.loop().view();
+        Leadership.View view = assembly.leadership().view();
         StopReason why = ending.get();
         NodeIdentity identity = assembly.identity();
-        Snapshots.View snapshot = assembly.loop().snapshots().view();
+        Snapshots.View snapshot = assembly.snapshots().view();
         long executed = assembly.apply().shownUpTo();
         Register members = assembly.execution().members().now();
         long chosen = Math.max(view.chosenUpTo(), executed); // the view was published at the last tick, so it may lag
@@ -418,7 +309,7 @@ public final class NodeRuntime<C, R> {
                 .waitingBytes(assembly.apply().backlogBytes())
                 .executing(why == null ? assembly.loop().executing() : Duration.ZERO)
                 .logTime(Instant.ofEpochMilli(assembly.execution().logTimeMillis()))
-                .rebuilding(why == null && assembly.loop().snapshots().isRebuilding())
+                .rebuilding(why == null && assembly.snapshots().isRebuilding())
                 .snapshotSlot(snapshot.slot())
                 .snapshotTime(snapshot.slot() == 0 ? null : Instant.ofEpochMilli(snapshot.writtenMillis()))
                 .durablePosition(assembly.storage().writer().position())
@@ -434,7 +325,7 @@ public final class NodeRuntime<C, R> {
                 .transfers(assembly.transfers().view())
                 .connected(List.copyOf(assembly.gate().connected()))
                 .framesDropped(assembly.mailbox().dropped() + assembly.loop().framesRefused())
-                .port(port)
+                .port(environment.port())
                 .storageId(identity.storageId())
                 .bootCount(identity.bootCount())
                 .members(List.copyOf(members.members().nodes()), members.isSettled())
@@ -446,7 +337,7 @@ public final class NodeRuntime<C, R> {
                         settings.transport().certificateStatus(),
                         settings.storage().encryption(),
                         Instant.ofEpochMilli(time.currentTimeMillis())))
-                .awaitedFounders(why == null ? assembly.loop().awaitedFounders() : List.of())
+                .awaitedFounders(why == null ? assembly.founding().awaited() : List.of())
                 .version(assembly.execution().levels().now().version())
                 .ownVersion(settings.version())
                 .valueBytes(assembly.valueBytesMax())
@@ -468,167 +359,53 @@ public final class NodeRuntime<C, R> {
     private long memoryBytes() {
         return requestBudget.bytes()
                 + assembly.mailbox().bytes()
-                + assembly.loop().view().logBytes()
+                + assembly.leadership().view().logBytes()
                 + assembly.execution().answerBytes();
     }
 
     /**
-     * Stops the node because of a failure. Only the first failure is recorded. Called by the thread that failed, which
-     * then ends.
+     * Records why the member stops. Only the first reason is kept.
+     *
+     * @param cause the failure; null for a normal stop
+     * @return whether this call was the first
      */
-    private void fail(Throwable cause) {
-        if (ending.compareAndSet(null, new StopReason(settings.node(), cause))) {
-            if (cause
-                    instanceof
-                    PaxosException.StorageRefused refused) { // the message is sufficient, so no stack trace is logged
-                LOG.error(
-                        "node {} stops: it was started with {}. {}",
-                        settings.node(),
-                        settings.storage(),
-                        refused.getMessage());
-            } else {
-                LOG.error("node {} stops: {}", settings.node(), ReplacedJar.reason(cause), cause);
-            }
-            assembly.loop().finish();
-        }
+    public boolean beginStop(@Nullable Throwable cause) {
+        return ending.compareAndSet(null, new StopReason(settings.node(), cause));
     }
 
-    /** The event loop's callbacks to this node. */
-    private final class Host implements EventLoop.Context {
-
-        @Override
-        public void runPeriodicChecks(long nowNanos) {
-            health.logIfDue(nowNanos);
-        }
-
-        @Override
-        public void loopEnded() {
-            onLoopEnded();
-        }
-
-        @Override
-        public NodeStatus status() {
-            return NodeRuntime.this.status();
-        }
-
-        @Override
-        public CompletableFuture<?> finishKeyRotation(Duration deadline) {
-            return isHosted
-                    ? CompletableFuture.failedFuture(new PaxosException.NotExecuted(
-                            "a group shares the storage of its host: call PaxosHost.finishKeyRotation"))
-                    : NodeRuntime.this.finishKeyRotation(deadline);
-        }
+    /** {@return why the member stops; null while it is running} */
+    public @Nullable StopReason stopReason() {
+        return ending.get();
     }
 
-    /**
-     * Called as the last step when the loop ends. Fails the pending calls, which can no longer complete, and stops the
-     * other jobs.
-     */
-    private void onLoopEnded() {
-        StopReason why = ending.get();
-        if (why == null) {
-            throw new IllegalStateException("the loop of node " + settings.node() + " ended without a reason");
-        }
-        try {
-            assembly.loop().failAll(why);
-            settings.transport().close();
-        } catch (RuntimeException e) {
-            LOG.error("node {}: the transport could not be closed", settings.node(), e);
-        } finally {
-            assembly.finishJobs(); // close() waits for the jobs to end
-        }
-        callbacks.execute(
-                () -> { // runs after the callbacks of the failed calls
-                    Throwable cause = why.cause();
-                    if (cause != null) {
-                        listenerDispatcher.stopped(cause);
-                    }
-                    listenerDispatcher.finish();
-                    callbacks.finish();
-                });
+    /** Fails all pending calls, and rejects new calls. Event loop only; no turn may follow. */
+    public void failCalls() {
+        assembly.loop().failAll(Objects.requireNonNull(ending.get(), "the loop ended without a stop reason"));
     }
 
-    /**
-     * Implements {@link dev.multipaxos.PaxosNode#close}. The node's own threads cannot wait for the shutdown, because
-     * they take part in it. If one of them calls this method, a new thread is started to finish closing the node.
-     */
-    public void close() {
-        if (!threads.isJob() && !assembly.loop().isOnThread()) {
-            transferBeforeClose();
-        }
-        ending.compareAndSet(null, new StopReason(settings.node(), null));
-        assembly.loop().finish();
-        if (!threads.isJob() && !assembly.loop().isOnThread()) {
-            threads.release(threads.awaitEnd(), this::release);
-        } else if (!closing.getAndSet(true)) {
-            threads.forCallbacks("close").newThread(this::close).start();
-        }
-    }
-
-    /**
-     * If this node is the leader, tries briefly to transfer leadership before closing, so that the cluster need not
-     * wait for an election timeout.
-     */
-    private void transferBeforeClose() {
-        boolean leads = ending.get() == null && assembly.loop().view().role() == Role.LEADER;
-        if (!leads || assembly.gate().connected().isEmpty()) {
-            return;
-        }
-        RequestBudget own =
-                new RequestBudget(1, 0); // a separate budget, so that pending calls cannot block the transfer
-        own.enter(1, 0);
-        long patience = Math.min(
-                TRANSFER_TIMEOUT_NANOS, 2 * settings.timing().electionTimeout().toNanos());
-        TransferLeadershipCall call = new TransferLeadershipCall(own, 0, time.nanoTime() + patience);
-        CompletableFuture<Integer> another = call.future();
-        if (!assembly.mailbox().add(call)) {
-            return;
-        }
-        try {
-            another.get(patience, TimeUnit.NANOSECONDS);
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.info(
-                    "node {} closes without transferring leadership: {}",
-                    settings.node(),
-                    String.valueOf(e.getMessage()));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // close() waits for the threads next, and handles the interrupt there
-        }
-    }
-
-    private synchronized void release() {
-        if (!released) {
-            released = true;
-            settings.storage().close();
-            LOG.info("node {} is closed", settings.node());
-        }
-    }
-
-    /** Closes the node like {@link #close}, but is used when the node's threads were never started. */
-    public void closeWithoutThreads() throws StorageException {
-        ending.compareAndSet(null, new StopReason(settings.node(), null));
-        onLoopEnded();
-        boolean more = true;
-        while (more) {
-            more = assembly.storage().step();
-        }
-        assembly.transfers().ended();
-        settings.storage().close();
-    }
-
-    /**
-     * Fails all calls of a node that uses its host's threads, storage and transport. Called on the thread that runs the
-     * node's event loop.
-     */
+    /** Stops a member that does not own its threads, storage and transport. Event loop only; no turn may follow. */
     public void stop(@Nullable Throwable cause) {
-        StopReason why = new StopReason(settings.node(), cause);
-        if (ending.compareAndSet(null, why)) {
-            assembly.loop().failAll(why);
+        if (beginStop(cause)) {
+            failCalls();
             assembly.finishJobs();
         }
     }
 
-    public NodeAssembly assembly() {
+    public NodeIdentity identity() {
+        return assembly.identity();
+    }
+
+    /** {@return the protocol state, for inspection on the event loop} */
+    public Replica replica() {
+        return assembly.driver().replica();
+    }
+
+    /** {@return the receiver of incoming frames} */
+    public PeerGate gate() {
+        return assembly.gate();
+    }
+
+    public GroupAssembly assembly() {
         return assembly;
     }
 }

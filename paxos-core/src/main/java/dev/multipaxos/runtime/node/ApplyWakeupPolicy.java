@@ -1,8 +1,13 @@
-package dev.multipaxos.runtime.group;
+package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.group.EventDispatcher;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
-import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.wire.BootstrapConfig;
 
 /**
@@ -13,20 +18,28 @@ import dev.multipaxos.wire.BootstrapConfig;
  */
 final class ApplyWakeupPolicy {
 
+    /** The collaborators of this class. */
+    record Parts(
+            Replica replica,
+            Mailbox<EventDispatcher> mailbox,
+            Applier apply,
+            Batcher batcher,
+            PendingProposals proposals) {}
+
     /**
      * The number of executed slots that may go unreported to the protocol. The limit is lower if the ring (the buffer
      * of slots in memory) is small.
      */
     private static final int FEW_SLOTS = 8;
 
-    private final LoopParts parts;
+    private final Parts parts;
     private final Replica replica;
     private final AdmissionControl admissionControl;
     private final boolean isCatalog;
     private final int fewSlots;
     private final long retainedBytes;
 
-    ApplyWakeupPolicy(NodeSettings<?, ?> settings, LoopParts parts, AdmissionControl admissionControl) {
+    ApplyWakeupPolicy(GroupConfig<?, ?> settings, Parts parts, AdmissionControl admissionControl) {
         this.isCatalog = settings.group() == BootstrapConfig.CATALOG;
         this.parts = parts;
         this.replica = parts.replica();

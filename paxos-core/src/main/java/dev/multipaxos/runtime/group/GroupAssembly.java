@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.NodeStatus;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
@@ -18,30 +20,36 @@ import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.divergence.DivergenceDetector;
-import dev.multipaxos.runtime.environment.Hosting;
+import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.DigestAccumulator;
 import dev.multipaxos.runtime.execution.ExecutedSessions;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.LogReader;
-import dev.multipaxos.runtime.journal.SyncLatency;
+import dev.multipaxos.runtime.leadership.AdmissionControl;
+import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.leadership.LeadershipTransfers;
+import dev.multipaxos.runtime.leadership.PeerDiskStatus;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.runtime.loop.Job;
-import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.LeaseClock;
 import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.loop.NodeSettings;
-import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.SessionGrace;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
+import dev.multipaxos.runtime.membership.MemberChanges;
+import dev.multipaxos.runtime.membership.MembershipMonitor;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
@@ -53,41 +61,28 @@ import dev.multipaxos.runtime.snapshot.JournalTrim;
 import dev.multipaxos.runtime.snapshot.SnapshotJob;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.TransferJob;
+import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.runtime.startup.ProtocolNumbers;
 import dev.multipaxos.runtime.startup.RecoveredState;
 import dev.multipaxos.session.ClientSession;
-import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
-import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 
-/** Creates the components of a node and connects them, without starting them. */
-public final class NodeAssembly {
-    private static final Logger LOG = NodeLog.of(NodeAssembly.class);
+/** Creates the components of one member of a group and connects them, without starting them. */
+public final class GroupAssembly {
+    private static final Logger LOG = NodeLog.of(GroupAssembly.class);
 
     /**
      * The maximum size of a snapshot chunk: small enough not to delay other messages, large enough for efficient reads.
      */
     private static final int PART_BYTES_MAX = 256 << 10;
-    /**
-     * The stack size of the thread that checks commands: half of the default. If a deeply nested command can be decoded
-     * with this smaller stack, any thread can decode the command after it is chosen. This holds even at startup, when
-     * code is not yet compiled and stack frames are larger.
-     */
-    public static final int CHECK_STACK_BYTES = 512 << 10;
 
-    /**
-     * The number of marks (samples of the running hash of the results) that a hosted group keeps, in order to locate
-     * the first result that differs between members. The number is small because a host may run thousands of groups.
-     */
-    private static final int HOSTED_MARKS = 8;
-
-    private final NodeSettings<?, ?> settings;
+    private final GroupConfig<?, ?> settings;
     private final int node;
     private final TimeSource time;
     private final NodeIdentity identity;
@@ -97,11 +92,11 @@ public final class NodeAssembly {
     private final Meters meters;
     private final int batchBytes;
     private final LeaseClock lease;
-    private final @Nullable Hosting hosting;
+    private final Environment environment;
 
     // the journal and peer admission
     private final JournalWriter journal;
-    private final JournalJob storage;
+    private final JournalQueue storage;
     private final Handshake handshake;
     private final AddressBook addresses;
     private final PeerGate gate;
@@ -122,38 +117,46 @@ public final class NodeAssembly {
     private final MemberRequests memberRequests;
     private final LeaderCalls leaderCalls;
     private final Driver driver;
+    private final Batcher batcher;
+    private final Snapshots snapshots;
+    private final BootstrapBarrier founding;
+    private final FeatureLevelUpgrade featureLevelUpgrade;
+    private final TurnClock clock;
+    private final Leadership leadership;
+    private final AdmissionControl admissionControl;
+    private final MembershipMonitor membershipMonitor;
     private final EventLoop loop;
 
     /**
-     * Assembles a node.
+     * Assembles a member.
      *
      * @param wiring the connections between the components, which a simulation can intercept
      * @param recoveredState the state recovered from the storage
      * @param execution the state machine after the replay
      * @param slots executes slots on the state machine
      * @param mailbox the event loop's mailbox
-     * @param requestBudget the budget for pending calls
-     * @param context the event loop's callbacks to the node
+     * @param status supplies the member's status for operators
      */
-    NodeAssembly(
-            NodeSettings<?, ?> settings,
+    GroupAssembly(
+            GroupConfig<?, ?> settings,
+            MemberStart start,
+            Environment environment,
             Wiring wiring,
             RecoveredState recoveredState,
             Execution<?, ?> execution,
             SlotExecution slots,
             Mailbox<EventDispatcher> mailbox,
-            RequestBudget requestBudget,
-            Meters meters,
-            EventLoop.Context context) {
+            Supplier<NodeStatus> status) {
         this.settings = settings;
         this.node = settings.node();
         this.time = wiring.time();
-        this.hosting = wiring.hosting();
+        this.environment = environment;
+
         this.identity = recoveredState.identity();
         this.execution = execution;
         this.mailbox = mailbox;
-        this.requestBudget = requestBudget;
-        this.meters = meters;
+        this.requestBudget = environment.requestBudget();
+        this.meters = environment.meters();
         this.batchBytes = ProtocolNumbers.batchBytes(
                 settings.limits(), identity.frameBytes(execution.levels().now()));
         Register members = execution.members().now();
@@ -165,15 +168,9 @@ public final class NodeAssembly {
                 alwaysAlone ? 0 : recoveredState.journalMetadata().leaseNanosMax());
 
         journal = new JournalWriter(settings.storage(), settings.group(), recoveredState.journalMetadata(), mailbox);
-        storage = new JournalJob(
-                journal,
-                mailbox::poke,
-                onLoop(settings),
-                new Host(),
-                new SyncLatency(time, settings.timing().electionTimeout().toNanos() / 2),
-                hosting == null ? meters : hosting.context().forces());
+        storage = environment.journal(journal, mailbox::poke, new JournalContext());
         handshake = new Handshake(identity, members, execution.identity()::instanceId);
-        addresses = addresses(recoveredState, members);
+        addresses = addresses(recoveredState, start, members);
         recoveredState.journalMetadata().pinned().forEach(handshake::pinned);
         handshake.require(execution.levels().now());
         FeatureLevels votedFor =
@@ -188,6 +185,9 @@ public final class NodeAssembly {
         ClientSession<ProposeCall<?>> session =
                 new ClientSession<>(wiring.sessions().window());
         proposals = proposals(session, wiring);
+        if (!environment.renewsIdleSession()) {
+            proposals.letSessionLapse();
+        }
         outcomes = new ClientOutcomes(gatheredBytesMax(), answerBytesMax(), mailbox);
         check = new CommandCheck(mailbox);
         apply = new Applier(
@@ -215,7 +215,174 @@ public final class NodeAssembly {
         memberRequests = memberRequests(peers);
         leaderCalls = new LeaderCalls(node, peers, memberRequests, mailbox, time, identity.firstNumber());
         driver = driver(wiring, recoveredState);
-        loop = new EventLoop(settings, identity, parts(recoveredState, wiring), time, lease, context);
+        Replica replica = driver.replica();
+        Supplier<Set<Integer>> connected = gate::connected;
+        NodeListener listener = environment.listener();
+        ClusterFeatureLevels levels = execution.levels();
+        batcher = batcher(wiring);
+        founding = founding(recoveredState);
+        Forwarder forwarder = new Forwarder(
+                node,
+                batchBytes,
+                new Forwarder.Parts(outbox, batcher, requestBudget, check, execution),
+                identity.firstNumber());
+        ClientService clients = clients(batcher);
+        snapshots = snapshots(recoveredState);
+        DivergenceDetector divergenceDetector = divergenceDetector(wiring);
+        featureLevelUpgrade = newFeatureLevelUpgrade();
+
+        clock = new TurnClock(time);
+        leadership = new Leadership(
+                node,
+                new Leadership.Parts(
+                        replica,
+                        batcher,
+                        forwarder,
+                        proposals,
+                        reads,
+                        leaderCalls,
+                        clients,
+                        featureLevelUpgrade,
+                        listener,
+                        meters,
+                        new LeadershipTransfers.Parts(replica, driver, outbox, handshake, addresses, connected)),
+                clock);
+        admissionControl = new AdmissionControl(
+                settings,
+                new AdmissionControl.Parts(
+                        replica,
+                        driver,
+                        storage,
+                        apply,
+                        batcher,
+                        proposals,
+                        clients,
+                        snapshots,
+                        listener,
+                        environment,
+                        new PeerDiskStatus.Parts(outbox, handshake, connected)),
+                leadership,
+                clock);
+        FeatureLevelMonitor levelMonitor = new FeatureLevelMonitor(
+                node,
+                new FeatureLevelMonitor.Parts(
+                        driver, storage, handshake, batcher, levels, featureLevelUpgrade, listener),
+                clock);
+        membershipMonitor = new MembershipMonitor(
+                settings,
+                identity,
+                new MembershipMonitor.Parts(
+                        replica, storage, handshake, addresses, connected, levels, featureLevelUpgrade, listener),
+                lease,
+                clock);
+        MemberChanges changes = new MemberChanges(
+                settings,
+                start.hasJoined(),
+                identity,
+                new MemberChanges.Parts(
+                        replica,
+                        driver,
+                        storage,
+                        outbox,
+                        handshake,
+                        addresses,
+                        connected,
+                        wiring::announcedStorage,
+                        clients,
+                        levels),
+                leadership,
+                admissionControl.disks(),
+                clock);
+        clients.setHandlers(
+                changes,
+                new AdminService(
+                        settings,
+                        new AdminService.Parts(mailbox, storage, apply, reader, reads, snapshots, transfers),
+                        leadership,
+                        clock,
+                        status,
+                        new KeyRotationRequests(environment::finishKeyRotation)));
+
+        PeerMessageDispatcher frames = new PeerMessageDispatcher(
+                settings,
+                identity,
+                new PeerMessageDispatcher.Parts(
+                        replica,
+                        driver,
+                        storage,
+                        apply,
+                        outbox,
+                        handshake,
+                        addresses,
+                        connected,
+                        founding,
+                        forwarder,
+                        proposals,
+                        reads,
+                        leaderCalls,
+                        memberRequests,
+                        transfers,
+                        divergenceDetector,
+                        levels),
+                leadership,
+                admissionControl,
+                changes,
+                clock);
+        EventDispatcher events = new EventDispatcher(
+                node,
+                new EventDispatcher.Parts(
+                        replica,
+                        driver,
+                        storage,
+                        apply,
+                        reader,
+                        outbox,
+                        handshake,
+                        addresses,
+                        founding,
+                        batcher,
+                        proposals,
+                        reads,
+                        leaderCalls,
+                        clients,
+                        snapshots,
+                        transfers,
+                        divergenceDetector,
+                        listener),
+                leadership,
+                admissionControl,
+                frames,
+                changes,
+                clock);
+        WitnessSnapshotRequester witnessSnapshots = new WitnessSnapshotRequester(
+                new WitnessSnapshotRequester.Parts(outbox, handshake, snapshots), leadership, clock.nowNanos());
+        loop = new EventLoop(
+                new EventLoop.Parts(
+                        driver,
+                        mailbox,
+                        storage,
+                        apply,
+                        check,
+                        outbox,
+                        handshake,
+                        connected,
+                        founding,
+                        batcher,
+                        forwarder,
+                        proposals,
+                        reads,
+                        leaderCalls,
+                        memberRequests,
+                        snapshots,
+                        divergenceDetector,
+                        featureLevelUpgrade),
+                new EventLoop.Monitors(
+                        leadership, admissionControl, levelMonitor, membershipMonitor, changes, witnessSnapshots),
+                frames,
+                events,
+                time,
+                clock,
+                lease);
         awaitLeases(lease.awaited());
     }
 
@@ -223,13 +390,10 @@ public final class NodeAssembly {
      * Builds the address book. If a member has announced an address, that address is used. Otherwise the join
      * configuration takes precedence over the bootstrap configuration.
      */
-    private AddressBook addresses(RecoveredState recoveredState, Register members) {
+    private AddressBook addresses(RecoveredState recoveredState, MemberStart start, Register members) {
         AddressBook book = new AddressBook(identity.contact(), settings.transport(), members);
         book.learnAll(recoveredState.journalMetadata().contacts());
-        JoinConfig joinConfig = settings.joinConfig();
-        if (joinConfig != null) {
-            book.learnAll(joinConfig.contacts());
-        }
+        book.learnAll(start.contacts());
         identity.founding().members().forEach(founder -> book.learn(new Contact(founder.node(), founder.address(), 0)));
         return book;
     }
@@ -255,11 +419,8 @@ public final class NodeAssembly {
     }
 
     private PendingProposals proposals(ClientSession<ProposeCall<?>> session, Wiring wiring) {
-        // Without restarting, a host may be removed from a group and added again as a different member. The new member
-        // executes the slot that opened the old member's session, and must not mistake that session for its own. The
-        // member id is therefore part of the random seed.
-        long member = hosting == null ? 0 : (long) node << 32;
-        SplittableRandom random = new SplittableRandom(identity.storageId() ^ identity.bootCount() ^ member);
+        SplittableRandom random =
+                new SplittableRandom(identity.storageId() ^ identity.bootCount() ^ environment.sessionSeed());
         return new PendingProposals(
                 session, () -> random.nextLong() | Long.MIN_VALUE, retryNanos(), wiring.sessions(), time.nanoTime());
     }
@@ -305,65 +466,27 @@ public final class NodeAssembly {
                 wiring.application(new Application(node, time, apply, reads, reader)));
     }
 
-    private LoopParts parts(RecoveredState recoveredState, Wiring wiring) {
-        Batcher batcher = batcher(wiring);
-        return new LoopParts(
-                driver,
-                mailbox,
-                storage,
-                apply,
-                check,
-                reader,
-                outbox,
-                handshake,
-                addresses,
-                gate::connected,
-                wiring::announcedStorage,
-                founding(recoveredState),
-                batcher,
-                new Forwarder(
-                        node,
-                        batchBytes,
-                        new Forwarder.Parts(outbox, batcher, requestBudget, check, execution),
-                        identity.firstNumber()),
-                proposals,
-                reads,
-                leaderCalls,
-                memberRequests,
-                clients(batcher),
-                snapshots(recoveredState),
-                transfers,
-                divergenceDetector(wiring),
-                execution.levels(),
-                featureLevelUpgrade(),
-                settings.listener(),
-                meters,
-                hosting == null ? null : hosting.context());
-    }
-
     private DivergenceDetector divergenceDetector(Wiring wiring) {
         long millis = wiring.intervalMillis();
         boolean compares = millis > 0 && !execution.isWitness();
         if (compares) {
             DigestAccumulator digestAccumulator =
                     new DigestAccumulator(settings.stateMachine(), millis, time, mailbox::add);
-            if (hosting != null) {
-                digestAccumulator.keepMarks(HOSTED_MARKS);
-            }
+            digestAccumulator.keepMarks(environment.digestMarks());
             execution.enableDigests(digestAccumulator);
         }
         return new DivergenceDetector(
                 node,
-                compares ? program() : new BuildFingerprint(0, false),
+                compares ? environment.program() : new BuildFingerprint(0, false),
                 millis * 1_000_000 / 2,
                 new DivergenceContext(
-                        driver.replica(), addresses, handshake, gate::connected, outbox, storage, settings.listener()));
-    }
-
-    private BuildFingerprint program() {
-        return hosting == null
-                ? BuildFingerprint.of(settings.stateMachine().getClass(), settings.version())
-                : hosting.program();
+                        driver.replica(),
+                        addresses,
+                        handshake,
+                        gate::connected,
+                        outbox,
+                        storage,
+                        environment.listener()));
     }
 
     private BootstrapBarrier founding(RecoveredState recoveredState) {
@@ -376,21 +499,13 @@ public final class NodeAssembly {
     }
 
     private Batcher batcher(Wiring wiring) {
-        LogClock clock = new LogClock(
-                time::currentTimeMillis,
-                hosting == null ? () -> time.nanoTime() / 1_000_000 : hosting.context()::runningMillis,
-                execution::logTimeMillis,
-                execution::timerMillis,
-                apply::askSessions);
-        if (hosting != null) {
-            clock.readRarely();
-        }
+        LogClock logClock = environment.logClock(execution::logTimeMillis, execution::timerMillis, apply::askSessions);
         SessionGrace grace = new SessionGrace(
-                clock,
+                logClock,
                 new ExecutedSessions(execution, apply, mailbox),
                 wiring.sessions().timeoutMillis(),
                 Math.max(batchBytes, identity.valueBytes(execution.levels().now())));
-        return new Batcher(batchBytes, requestBudget, clock, grace);
+        return new Batcher(batchBytes, requestBudget, logClock, grace);
     }
 
     private ClientService clients(Batcher batcher) {
@@ -430,12 +545,12 @@ public final class NodeAssembly {
                 snapshotJob,
                 journal,
                 trim,
-                event -> event.accept(settings.listener()));
+                event -> event.accept(environment.listener()));
         made.watchKeys(settings.storage()::encryption);
         return made;
     }
 
-    private FeatureLevelUpgrade featureLevelUpgrade() {
+    private FeatureLevelUpgrade newFeatureLevelUpgrade() {
         FeatureLevelUpgrade upgrade = new FeatureLevelUpgrade(
                 identity,
                 batchBytes,
@@ -461,15 +576,8 @@ public final class NodeAssembly {
         }
     }
 
-    private static JournalJob.OnLoop onLoop(NodeSettings<?, ?> settings) {
-        if (settings.forcesOnLoop()) {
-            return JournalJob.OnLoop.ALWAYS;
-        }
-        return settings.storage().takesTwoThreads() ? JournalJob.OnLoop.WHEN_CALM : JournalJob.OnLoop.NEVER;
-    }
-
     /** The callbacks that the journal job needs when it writes the journal on the event loop's thread. */
-    private final class Host implements JournalJob.Context {
+    private final class JournalContext implements JournalJob.Context {
 
         @Override
         public boolean isCalm() {
@@ -534,34 +642,8 @@ public final class NodeAssembly {
         }
     }
 
-    /**
-     * Creates the threads.
-     *
-     * @param host the transport thread on which the event loop runs; null if the loop has its own thread
-     * @param failed called by a thread whose failure must stop the node
-     * @return the threads, not yet started, in the order in which they end
-     */
-    List<Thread> threads(Transport.@Nullable Host host, Consumer<Throwable> failed) {
-        Job turns = host == null
-                ? loop
-                : new TransportThreadLoop(
-                        loop, mailbox, host, settings.timing().tick().toNanos());
-        return List.of(
-                thread("loop", turns, failed),
-                thread("storage", storage, failed),
-                thread("apply", apply, failed),
-                new Thread(null, thread("check", check, failed), "paxos-" + node + "-check", CHECK_STACK_BYTES),
-                thread("catchup", reader, failed),
-                thread("snapshot", snapshotJob, failed),
-                thread("transfer", transfers, failed));
-    }
-
-    private Thread thread(String name, Job job, Consumer<Throwable> failed) {
-        return new NodeThread("paxos-" + node + "-" + name, job, failed);
-    }
-
     /** Stops all jobs except the loop, after they have finished their current work. */
-    void finishJobs() {
+    public void finishJobs() {
         storage.finish();
         apply.finish();
         check.finish();
@@ -582,7 +664,7 @@ public final class NodeAssembly {
         return mailbox;
     }
 
-    public JournalJob storage() {
+    public JournalQueue storage() {
         return storage;
     }
 
@@ -614,11 +696,63 @@ public final class NodeAssembly {
         return loop;
     }
 
-    AddressBook addresses() {
+    public AddressBook addresses() {
         return addresses;
     }
 
     public PeerGate gate() {
         return gate;
+    }
+
+    public Handshake handshake() {
+        return handshake;
+    }
+
+    public PendingProposals proposals() {
+        return proposals;
+    }
+
+    public PendingReads reads() {
+        return reads;
+    }
+
+    public Batcher batcher() {
+        return batcher;
+    }
+
+    public Snapshots snapshots() {
+        return snapshots;
+    }
+
+    public BootstrapBarrier founding() {
+        return founding;
+    }
+
+    public FeatureLevelUpgrade featureLevelUpgrade() {
+        return featureLevelUpgrade;
+    }
+
+    public TurnClock clock() {
+        return clock;
+    }
+
+    public Leadership leadership() {
+        return leadership;
+    }
+
+    public AdmissionControl admissionControl() {
+        return admissionControl;
+    }
+
+    public MembershipMonitor membershipMonitor() {
+        return membershipMonitor;
+    }
+
+    MemberRequests memberRequests() {
+        return memberRequests;
+    }
+
+    LeaderCalls leaderCalls() {
+        return leaderCalls;
     }
 }

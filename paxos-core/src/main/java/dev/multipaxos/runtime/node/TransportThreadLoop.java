@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.group;
+package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mailbox;
@@ -18,7 +18,7 @@ final class TransportThreadLoop implements Job {
     /** The interval for checking whether the application has closed the transport. */
     private static final long POLL_SECONDS = 1;
 
-    private final EventLoop loop;
+    private final NodeLoop loop;
     private final Mailbox<?> mailbox;
     private final Transport.Host host;
     private final long tickNanos;
@@ -33,7 +33,7 @@ final class TransportThreadLoop implements Job {
      * @param host the transport's thread
      * @param tickNanos the maximum interval between turns
      */
-    TransportThreadLoop(EventLoop loop, Mailbox<?> mailbox, Transport.Host host, long tickNanos) {
+    TransportThreadLoop(NodeLoop loop, Mailbox<?> mailbox, Transport.Host host, long tickNanos) {
         this.loop = loop;
         this.mailbox = mailbox;
         this.host = host;

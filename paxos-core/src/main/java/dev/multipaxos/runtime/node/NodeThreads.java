@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.group;
+package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.runtime.execution.ApplicationCode;
 import dev.multipaxos.runtime.loop.NodeThread;

@@ -1,0 +1,77 @@
+package dev.multipaxos.runtime.environment;
+
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.divergence.BuildFingerprint;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalQueue;
+import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.loop.Job;
+import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+
+/**
+ * The services that a process provides to one member of a group. A standalone node has these services to itself. On a
+ * host, all groups share them.
+ */
+public interface Environment {
+
+    /** {@return the member's budget for pending calls} */
+    RequestBudget requestBudget();
+
+    Meters meters();
+
+    /** {@return the receiver of the member's events} Its methods must not block. */
+    NodeListener listener();
+
+    /**
+     * {@return the executor of the stages that the application chains to its calls} Called once.
+     *
+     * @param apply the job that runs the member's state machine
+     * @param snapshots the job that writes the member's snapshots
+     */
+    Callbacks callbacks(Job apply, Job snapshots);
+
+    /**
+     * {@return the queue through which the event loop writes the journal} Called once.
+     *
+     * @param wake wakes the event loop
+     * @param loop the callbacks for a queue that writes on the loop's own thread
+     */
+    JournalQueue journal(JournalWriter writer, Runnable wake, JournalJob.Context loop);
+
+    /** {@return the clock that stamps the member's proposals} The arguments are passed to its constructor. */
+    LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions);
+
+    /** {@return the fingerprint of the code that the process runs} */
+    BuildFingerprint program();
+
+    /**
+     * {@return how many marks the member keeps} A mark is a sample of the running hash of the results. Marks locate the
+     * first result that differs between members.
+     */
+    int digestMarks();
+
+    /** {@return a number that differs between members that use the same storage without a restart} */
+    long sessionSeed();
+
+    /** {@return whether the member renews its own session while it has no commands} */
+    boolean renewsIdleSession();
+
+    /**
+     * {@return whether the process has too large a backlog for this member to accept more values} Event loop only.
+     *
+     * @param ownApplyBytes the backlog of this member's state machine
+     */
+    boolean isBehind(long ownApplyBytes);
+
+    /** {@return the port on which the process listens; 0 before it listens} */
+    int port();
+
+    /** Starts {@link dev.multipaxos.PaxosNode#finishKeyRotation} for an operator. */
+    CompletableFuture<?> finishKeyRotation(Duration deadline);
+}

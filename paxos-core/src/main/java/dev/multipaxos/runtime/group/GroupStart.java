@@ -1,0 +1,89 @@
+package dev.multipaxos.runtime.group;
+
+import dev.multipaxos.runtime.environment.Environment;
+import dev.multipaxos.runtime.execution.ChosenMembers;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.SlotExecution;
+import dev.multipaxos.runtime.journal.CorruptionReporter;
+import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.peer.BootstrapCheck;
+import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.runtime.startup.MemberStart;
+import dev.multipaxos.runtime.startup.ProtocolNumbers;
+import dev.multipaxos.runtime.startup.RecoveredState;
+import dev.multipaxos.runtime.startup.StorageRecovery;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.BootstrapConfig;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/** Opens the storage of a member, replays its contents, and assembles a {@link GroupRuntime}. */
+public final class GroupStart {
+
+    /**
+     * Lets the starter of a member follow the start.
+     *
+     * @param executed set as soon as the state machine may have been modified
+     * @param beforeReplay receives the execution before the state machine's store is opened
+     * @param <C> the command type
+     * @param <R> the result type
+     */
+    public record Progress<C, R>(AtomicBoolean executed, Consumer<Execution<C, R>> beforeReplay) {
+        /** {@return an instance for a starter that needs no information} */
+        public static <C, R> Progress<C, R> ignored() {
+            return new Progress<>(new AtomicBoolean(), execution -> {});
+        }
+    }
+
+    private GroupStart() {}
+
+    /**
+     * Opens a member. The storage is closed again if the start fails after opening it.
+     *
+     * @return the member, which does nothing until its owner runs its event loop and jobs
+     * @throws StorageException if the storage cannot be opened or read
+     */
+    public static <C, R> GroupRuntime<C, R> open(
+            GroupConfig<C, R> settings,
+            MemberStart start,
+            Environment environment,
+            Wiring wiring,
+            Progress<C, R> progress)
+            throws StorageException {
+        DurableStorage storage = settings.storage();
+        BootstrapConfig bootstrap = start.bootstrap().record();
+        DurableStorage.Identity identity =
+                storage.open(settings.node(), start.bootstrap().encoded());
+        try { // from here on, this start owns the storage
+            Execution<C, R> execution = new Execution<>(
+                    settings.stateMachine(),
+                    settings.commands(),
+                    settings.answers(),
+                    new Sessions(wiring.sessions()),
+                    new ClusterFeatureLevels(settings.node(), BootstrapCheck.levels(settings, bootstrap)),
+                    new ChosenMembers(ProtocolNumbers.configuration(bootstrap)));
+            progress.beforeReplay().accept(execution);
+            SlotExecution slots = wiring.execution(execution);
+            Mailbox<EventDispatcher> mailbox = new Mailbox<>(settings.limits().arrivingBytes());
+            storage.watch(new CorruptionReporter(settings.group(), mailbox));
+            RecoveredState recovered = new StorageRecovery(settings, start, execution, slots, progress.executed())
+                    .recover(identity, wiring.time());
+            return new GroupRuntime<>(
+                    settings,
+                    environment,
+                    wiring.time(),
+                    status -> new GroupAssembly(
+                            settings, start, environment, wiring, recovered, execution, slots, mailbox, status));
+        } catch (Throwable failure) {
+            try {
+                storage.close();
+            } catch (RuntimeException | Error e) {
+                failure.addSuppressed(e);
+            }
+            throw failure;
+        }
+    }
+}

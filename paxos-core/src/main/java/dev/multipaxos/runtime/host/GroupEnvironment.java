@@ -1,0 +1,131 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.divergence.BuildFingerprint;
+import dev.multipaxos.runtime.environment.Environment;
+import dev.multipaxos.runtime.execution.LogEvents;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalQueue;
+import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.loop.Job;
+import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+
+/**
+ * The environment of a group on a host. The threads, the journal and the port belong to the host, and the meters belong
+ * to the group's type.
+ */
+final class GroupEnvironment implements Environment {
+
+    /** The number is small because a host may run thousands of groups. */
+    private static final int DIGEST_MARKS = 8;
+
+    private static final NodeListener NO_LISTENER = new NodeListener() {};
+
+    private final HostLoop loop;
+    private final HostedType<?, ?, ?> type;
+    private final GroupConfig<?, ?> config;
+    private final RequestBudget requestBudget;
+    private final Runnable written;
+
+    /**
+     * Creates the environment.
+     *
+     * @param requestBudget the group's share of the host's budget
+     * @param written runs on the event loop after records of the group were written
+     */
+    GroupEnvironment(
+            HostLoop loop,
+            HostedType<?, ?, ?> type,
+            GroupConfig<?, ?> config,
+            RequestBudget requestBudget,
+            Runnable written) {
+        this.loop = loop;
+        this.type = type;
+        this.config = config;
+        this.requestBudget = requestBudget;
+        this.written = written;
+    }
+
+    @Override
+    public RequestBudget requestBudget() {
+        return requestBudget;
+    }
+
+    @Override
+    public Meters meters() {
+        return type.meters();
+    }
+
+    @Override
+    public NodeListener listener() {
+        return NO_LISTENER;
+    }
+
+    @Override
+    public Callbacks callbacks(Job apply, Job snapshots) {
+        return loop.parts().callbacks();
+    }
+
+    @Override
+    public JournalQueue journal(JournalWriter writer, Runnable wake, JournalJob.Context ignored) {
+        return loop.parts().writes().queue(writer, written);
+    }
+
+    /** A quiescent group reads its clock rarely, so the host detects pauses of the process for all groups. */
+    @Override
+    public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions) {
+        LogClock clock = new LogClock(
+                loop.parts().time()::currentTimeMillis, loop::runningMillis, logMillis, timerMillis, askSessions);
+        clock.readRarely();
+        return clock;
+    }
+
+    @Override
+    public BuildFingerprint program() {
+        return type.program(config.stateMachine());
+    }
+
+    @Override
+    public int digestMarks() {
+        return DIGEST_MARKS;
+    }
+
+    /**
+     * Without restarting, a host may be removed from a group and added again as a different member. The new member
+     * executes the slot that opened the old member's session, and must not mistake that session for its own.
+     */
+    @Override
+    public long sessionSeed() {
+        return (long) config.node() << 32;
+    }
+
+    /** Renewals would keep the group awake, so they are sent only if the state machine would notice the session's end. */
+    @Override
+    public boolean renewsIdleSession() {
+        return LogEvents.handlesSessionEnd(config.stateMachine());
+    }
+
+    @Override
+    public boolean isBehind(long ownApplyBytes) {
+        return loop.isBehind(ownApplyBytes);
+    }
+
+    @Override
+    public int port() {
+        return loop.parts().catalogRuntime().port();
+    }
+
+    @Override
+    public CompletableFuture<?> finishKeyRotation(Duration deadline) {
+        return CompletableFuture.failedFuture(new PaxosException.NotExecuted(
+                "a group shares the storage of its host: call PaxosHost.finishKeyRotation"));
+    }
+}

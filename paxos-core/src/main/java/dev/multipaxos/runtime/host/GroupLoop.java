@@ -1,0 +1,125 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.group.EventLoop;
+import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.loop.Driver;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs the event loop of a group on a host. When a host runs thousands of groups, their data is not in the CPU cache,
+ * and accessing an additional component costs more than running the protocol. A {@linkplain #turn turn} therefore only
+ * handles events, and leaves all other steps to the next {@linkplain #visit visit}. Owned by the host's loop.
+ */
+final class GroupLoop {
+    private static final int FEW_SLOTS = 8;
+
+    private final GroupAssembly parts;
+    private final EventLoop loop;
+    private final Driver driver;
+    private final Replica replica;
+    private final Leadership leadership;
+    private final PendingProposals proposals;
+    private final Batcher batcher;
+    private final boolean usesEvents;
+
+    private boolean mayHaveCalls;
+
+    GroupLoop(GroupAssembly parts) {
+        this.parts = parts;
+        this.loop = parts.loop();
+        this.driver = parts.driver();
+        this.replica = driver.replica();
+        this.leadership = parts.leadership();
+        this.proposals = parts.proposals();
+        this.batcher = parts.batcher();
+        this.usesEvents = parts.execution().usesEvents();
+    }
+
+    /**
+     * Processes all pending events.
+     *
+     * @param isCrowded whether many groups are busy
+     */
+    void turn(boolean isCrowded) {
+        mayHaveCalls |= loop.deliverEvents(false);
+        mayHaveCalls |= leadership.notice();
+        if (mayHaveCalls) {
+            batcher.crowded(isCrowded);
+            loop.submit();
+        }
+        do {
+            driver.endTurn();
+            mayHaveCalls |= leadership.notice();
+        } while (mayHaveCalls && loop.submit());
+        if (mayHaveCalls) {
+            mayHaveCalls = hasCalls();
+            parts.check().handOver();
+        }
+        parts.apply().handOver();
+    }
+
+    /** Runs a complete turn that advances the protocol by the given number of ticks, possibly zero, and checks deadlines. */
+    void visit(int ticks) {
+        loop.deliverEvents(false);
+        loop.pollMonitors();
+        loop.pass(ticks, loop.nowNanos());
+        loop.sweep(loop.nowNanos());
+        loop.submitAndFlush();
+        mayHaveCalls = true;
+    }
+
+    /** {@return whether a command or read needs action from the loop} Commands that this leader has already proposed do not count. */
+    private boolean hasCalls() {
+        boolean proposes = leadership.isLeading() ? proposals.hasUnsent() : !proposals.isIdle();
+        return proposes || !batcher.isEmpty() || !parts.reads().isIdle();
+    }
+
+    /** {@return whether the only work left after a turn is to execute a few slots} */
+    boolean isCalm() {
+        return !usesEvents
+                && !mayHaveCalls
+                && replica.leader() != 0
+                && replica.chosenUpTo() >= Math.max(replica.top(), replica.knownUpTo())
+                && replica.chosenUpTo() - replica.slotOut() < FEW_SLOTS
+                && !replica.isHandingOver();
+    }
+
+    /** {@return a lower bound on the time until a command reaches its deadline, in nanoseconds} */
+    long nanosToDeadline(long nowNanos) {
+        return proposals.nanosToDeadline(nowNanos);
+    }
+
+    /** Passes an input to the protocol. A turn must follow. */
+    void handle(Input input) {
+        driver.handle(input);
+    }
+
+    /** {@return whether no call is pending and no component needs polling} */
+    boolean isIdle() {
+        return proposals.isIdle()
+                && parts.reads().isIdle()
+                && batcher.isEmpty()
+                && !parts.snapshots().isRepairDue();
+    }
+
+    /** {@return the nanoseconds until a timer or the member's session needs a visit; {@link Long#MAX_VALUE} if never} */
+    long dueInNanos(long nowNanos) {
+        long timer = replica.isLeader() ? TimeUnit.MILLISECONDS.toNanos(batcher.dueInMillis()) : Long.MAX_VALUE;
+        return replica.leader() == 0 ? Long.MAX_VALUE : Math.min(timer, proposals.dueInNanos(nowNanos));
+    }
+
+    /** Releases memory that was allocated under high load. */
+    void shrink() {
+        proposals.shrink();
+    }
+
+    /** {@return the bytes that wait for the disk and the state machine} */
+    long backlogBytes() {
+        return parts.storage().backlogBytes() + parts.apply().backlogBytes();
+    }
+}

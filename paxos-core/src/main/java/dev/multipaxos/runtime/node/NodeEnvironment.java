@@ -1,0 +1,140 @@
+package dev.multipaxos.runtime.node;
+
+import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.divergence.BuildFingerprint;
+import dev.multipaxos.runtime.environment.Environment;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalQueue;
+import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.journal.SyncLatency;
+import dev.multipaxos.runtime.loop.Job;
+import dev.multipaxos.runtime.loop.ListenerDispatcher;
+import dev.multipaxos.runtime.loop.LogClock;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.peer.ControlMessage;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The environment of a member that shares nothing with other members. */
+final class NodeEnvironment implements Environment {
+    private final NodeSettings<?, ?> settings;
+    private final TimeSource time;
+    private final Function<Duration, CompletableFuture<?>> keyRotation;
+    private final RequestBudget requestBudget;
+    private final Meters meters;
+    private final ListenerDispatcher listener;
+
+    // These fields are set once, before the node's threads start.
+    private @Nullable Callbacks callbacks;
+    private @Nullable JournalJob journal;
+    private volatile int port;
+
+    NodeEnvironment(
+            NodeSettings<?, ?> settings, TimeSource time, Function<Duration, CompletableFuture<?>> keyRotation) {
+        this.settings = settings;
+        this.time = time;
+        this.keyRotation = keyRotation;
+        this.requestBudget = new RequestBudget(
+                settings.limits().pendingCalls(), settings.limits().pendingBytes());
+        this.meters = new Meters(settings.node(), time);
+        this.listener = new ListenerDispatcher(settings.node(), settings.listener(), meters);
+    }
+
+    @Override
+    public RequestBudget requestBudget() {
+        return requestBudget;
+    }
+
+    @Override
+    public Meters meters() {
+        return meters;
+    }
+
+    @Override
+    public ListenerDispatcher listener() {
+        return listener;
+    }
+
+    @Override
+    public Callbacks callbacks(Job apply, Job snapshots) {
+        callbacks = new Callbacks(apply, snapshots);
+        return callbacks;
+    }
+
+    Callbacks callbacks() {
+        return Objects.requireNonNull(callbacks, "the member is not assembled yet");
+    }
+
+    @Override
+    public JournalQueue journal(JournalWriter writer, Runnable wake, JournalJob.Context loop) {
+        SyncLatency latency =
+                new SyncLatency(time, settings.timing().electionTimeout().toNanos() / 2);
+        journal = new JournalJob(writer, wake, onLoop(), loop, latency, meters);
+        return journal;
+    }
+
+    JournalJob journal() {
+        return Objects.requireNonNull(journal, "the member is not assembled yet");
+    }
+
+    private JournalJob.OnLoop onLoop() {
+        if (settings.forcesOnLoop()) {
+            return JournalJob.OnLoop.ALWAYS;
+        }
+        return settings.storage().takesTwoThreads() ? JournalJob.OnLoop.WHEN_CALM : JournalJob.OnLoop.NEVER;
+    }
+
+    @Override
+    public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions) {
+        return new LogClock(
+                time::currentTimeMillis, () -> time.nanoTime() / 1_000_000, logMillis, timerMillis, askSessions);
+    }
+
+    @Override
+    public BuildFingerprint program() {
+        return BuildFingerprint.of(settings.stateMachine().getClass(), settings.version());
+    }
+
+    @Override
+    public int digestMarks() {
+        return ControlMessage.CopyDigest.MARKS_MAX;
+    }
+
+    @Override
+    public long sessionSeed() {
+        return 0;
+    }
+
+    /** The state machine of a host's catalog does not track sessions, so the catalog can stay silent while idle. */
+    @Override
+    public boolean renewsIdleSession() {
+        return settings.group() != BootstrapConfig.CATALOG;
+    }
+
+    @Override
+    public boolean isBehind(long ownApplyBytes) {
+        return false;
+    }
+
+    void listensOn(int bound) {
+        port = bound;
+    }
+
+    @Override
+    public int port() {
+        return port;
+    }
+
+    @Override
+    public CompletableFuture<?> finishKeyRotation(Duration deadline) {
+        return keyRotation.apply(deadline);
+    }
+}

@@ -1,0 +1,175 @@
+package dev.multipaxos.runtime.node;
+
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.group.EventLoop;
+import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.leadership.LeaderPriority;
+import dev.multipaxos.runtime.leadership.PeerDiskStatus;
+import dev.multipaxos.runtime.loop.HealthLog;
+import dev.multipaxos.runtime.loop.Job;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.membership.IsolationDetector;
+import dev.multipaxos.runtime.membership.MembershipMonitor;
+import dev.multipaxos.runtime.membership.SeedSearch;
+import dev.multipaxos.runtime.startup.SeedCheck;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the event loop of a member that has its own connections. Every iteration, called a turn, includes all steps of
+ * the {@link EventLoop}, and ticks follow the clock. This class also runs the periodic tasks that only such a member
+ * needs: those for seeds, connections, leader priority and the health log.
+ */
+public final class NodeLoop implements Job {
+
+    /** The interval for checking deadlines and retrying requests whose responses were lost. */
+    private static final long SWEEP_NANOS = 20_000_000;
+
+    private final EventLoop loop;
+    private final Mailbox<?> mailbox;
+    private final Replica replica;
+    private final TimeSource time;
+    private final Meters meters;
+    private final Runnable ended;
+    private final ApplyWakeupPolicy applyWakeup;
+    private final SeedCheck seedCheck;
+    private final SeedSearch seeds;
+    private final MembershipMonitor members;
+    private final IsolationDetector isolationDetector;
+    private final LeaderPriority leaderPriority;
+    private final PeerDiskStatus disks;
+    private final HealthLog health;
+    private final long tickNanos;
+    private final int ticksPerTurnMax;
+
+    private volatile boolean stopping;
+    private volatile @Nullable Thread thread; // the thread that runs the turns
+    private long tickedNanos;
+    private long sweptNanos;
+
+    /**
+     * Creates the loop.
+     *
+     * @param ended runs as the last step when the loop ends, regardless of why it ends
+     */
+    NodeLoop(NodeSettings<?, ?> settings, GroupRuntime<?, ?> group, Meters meters, TimeSource time, Runnable ended) {
+        GroupAssembly parts = group.assembly();
+        this.loop = parts.loop();
+        this.mailbox = parts.mailbox();
+        this.replica = group.replica();
+        this.time = time;
+        this.meters = meters;
+        this.ended = ended;
+        long now = loop.nowNanos();
+        this.applyWakeup = new ApplyWakeupPolicy(
+                settings,
+                new ApplyWakeupPolicy.Parts(
+                        replica, parts.mailbox(), parts.apply(), parts.batcher(), parts.proposals()),
+                parts.admissionControl());
+        this.seedCheck = new SeedCheck(settings, group.identity(), parts.handshake()::instanceId, replica);
+        this.seeds = new SeedSearch(
+                settings,
+                group.identity(),
+                parts.handshake()::instanceId,
+                parts.addresses().contacts(),
+                parts.mailbox(),
+                now);
+        this.members = parts.membershipMonitor();
+        this.isolationDetector = new IsolationDetector(
+                settings,
+                new IsolationDetector.Parts(parts.addresses(), parts.gate()::connected),
+                parts.leadership(),
+                parts.clock());
+        this.leaderPriority = new LeaderPriority(
+                settings,
+                new LeaderPriority.Parts(replica, parts.addresses()),
+                parts.leadership(),
+                parts.admissionControl(),
+                now);
+        this.disks = parts.admissionControl().disks();
+        this.health = new HealthLog(settings.node(), () -> group.status().health(), time.nanoTime());
+        this.tickNanos = settings.timing().tick().toNanos();
+        this.ticksPerTurnMax = Math.max(1, settings.timing().electionTicks() / 2);
+        this.tickedNanos = now;
+        this.sweptNanos = now;
+        loop.restrictBy(seedCheck);
+    }
+
+    @Override
+    public boolean step() {
+        turn();
+        mailbox.await(nextTickNanos() - time.nanoTime());
+        return !stopping;
+    }
+
+    @Override
+    public void ended() {
+        ended.run();
+    }
+
+    /** {@return when the next tick is due, on the clock of the loop} */
+    public long nextTickNanos() {
+        return tickedNanos + tickNanos;
+    }
+
+    /** Processes all pending events and runs the work that is due. */
+    public void turn() {
+        if (thread == null) {
+            thread = Thread.currentThread();
+        }
+        loop.deliverEvents(true);
+        loop.pollMonitors();
+        tick();
+        loop.submitAndFlush();
+        applyWakeup.set(loop.reportedExecuted());
+    }
+
+    /**
+     * Runs the ticks that are due. After a pause, only a limited number of the missed ticks are run. Otherwise a slow
+     * node could conclude that a live leader has failed, before reading the leader's messages.
+     */
+    private void tick() {
+        long nowNanos = loop.nowNanos();
+        long due = (nowNanos - tickedNanos) / tickNanos;
+        if (due > ticksPerTurnMax) {
+            meters.stalled(nowNanos - tickedNanos);
+        }
+        if (due > 0) {
+            tickedNanos += due * tickNanos;
+            loop.pass(Math.min(due, ticksPerTurnMax), nowNanos);
+        }
+        if (nowNanos - sweptNanos >= SWEEP_NANOS) {
+            sweptNanos = nowNanos;
+            sweep(nowNanos);
+        }
+    }
+
+    private void sweep(long nowNanos) {
+        loop.sweep(nowNanos);
+        seedCheck.sweep(replica.register().isMember(replica.self()), nowNanos);
+        seeds.sweep(members.isMissingSome(), nowNanos);
+        isolationDetector.sweep(loop.lastFrameNanos());
+        leaderPriority.sweep(nowNanos);
+        disks.sweep();
+        health.logIfDue(nowNanos);
+    }
+
+    /** {@return whether the loop must not run another turn} */
+    boolean isStopping() {
+        return stopping;
+    }
+
+    /** {@return whether the calling thread runs the turns} */
+    boolean isOnThread() {
+        return Thread.currentThread() == thread;
+    }
+
+    /** Stops the loop after the current turn. Any thread may call this. */
+    void finish() {
+        stopping = true;
+        mailbox.poke();
+    }
+}

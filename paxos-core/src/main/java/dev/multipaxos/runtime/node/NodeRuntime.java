@@ -1,0 +1,315 @@
+package dev.multipaxos.runtime.node;
+
+import dev.multipaxos.NodeStatus.Role;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.StopSafety;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.calls.CommandCheck;
+import dev.multipaxos.runtime.calls.TransferLeadershipCall;
+import dev.multipaxos.runtime.execution.ReplacedJar;
+import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.group.GroupStart;
+import dev.multipaxos.runtime.group.Wiring;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.loop.Job;
+import dev.multipaxos.runtime.loop.ListenerDispatcher;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.NodeThread;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.startup.ClusterJoin;
+import dev.multipaxos.runtime.startup.MemberStart;
+import dev.multipaxos.spi.EncryptionStatus;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.spi.Transport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A member with its own port, threads and shutdown. Either a failure or {@link #close} causes the shutdown, which
+ * happens once and in a fixed order. First, the node rejects new calls, ends the event loop, fails all pending calls
+ * and closes the transport. Then the journal and the state machine finish their current work. Finally, {@link #close}
+ * closes the storage. Until {@link #run} is called, the owner runs the loop and the jobs: a simulation does so, and a
+ * host does so for its catalog. Thread-safe.
+ *
+ * @param <C> the command type
+ * @param <R> the result type
+ */
+public final class NodeRuntime<C, R> {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
+
+    /** The maximum time that a closing leader waits for another member to take over. */
+    private static final long TRANSFER_TIMEOUT_NANOS = 1_000_000_000;
+
+    private final NodeSettings<C, R> settings;
+    private final TimeSource time;
+    private final NodeEnvironment environment;
+    private final GroupRuntime<C, R> group;
+    private final GroupAssembly assembly;
+    private final NodeLoop loop;
+    private final NodeThreads threads;
+    private final Callbacks callbacks;
+    private final ListenerDispatcher listenerDispatcher;
+    private final AtomicBoolean closing = new AtomicBoolean(); // a dedicated thread is closing the node
+    private boolean released; // guarded by this
+
+    NodeRuntime(NodeSettings<C, R> settings, MemberStart start, Wiring wiring, GroupStart.Progress<C, R> progress)
+            throws StorageException {
+        this.settings = settings;
+        this.time = wiring.time();
+        this.environment = new NodeEnvironment(settings, time, this::finishKeyRotation);
+        this.group = GroupStart.open(settings, start, environment, wiring, progress);
+        this.assembly = group.assembly();
+        this.loop = new NodeLoop(settings, group, environment.meters(), time, this::onLoopEnded);
+        this.threads = new NodeThreads(
+                settings.node(), settings.stateMachine().getClass().getClassLoader());
+        this.callbacks = environment.callbacks();
+        this.listenerDispatcher = environment.listener();
+    }
+
+    /**
+     * Opens the storage and replays its contents. The state machine is not attached as a {@link
+     * dev.multipaxos.service.RequestService}.
+     *
+     * @return the node, without a started transport or threads
+     * @throws StorageException if the storage cannot be opened or read
+     */
+    public static <C, R> NodeRuntime<C, R> open(NodeSettings<C, R> settings, Wiring wiring) throws StorageException {
+        return new NodeRuntime<>(settings, MemberStart.of(settings), wiring, GroupStart.Progress.ignored());
+    }
+
+    /** {@return the member, which accepts the calls} */
+    public GroupRuntime<C, R> group() {
+        return group;
+    }
+
+    /** {@return the port on which the node listens; 0 before it listens} */
+    public int port() {
+        return environment.port();
+    }
+
+    public NodeLoop loop() {
+        return loop;
+    }
+
+    public JournalJob journal() {
+        return environment.journal();
+    }
+
+    /** Creates and starts the threads. This is the last step of starting a node. */
+    public void run() {
+        callbacks.begin(threads.forCallbacks("callbacks"));
+        listenerDispatcher.begin(threads.forCallbacks("listener"));
+        threads.run(threads(settings.transport().host(), this::fail));
+    }
+
+    /** Starts accepting connections, and connects to the peers. */
+    public void listen() throws IOException {
+        environment.listensOn(
+                settings.transport().start(settings.bind(), settings.limits().frameBytes(), assembly.gate()));
+        assembly.addresses().begin();
+    }
+
+    /**
+     * Implements {@link dev.multipaxos.PaxosNode#finishKeyRotation}.
+     *
+     * @return the encryption status of the storage after the rotation
+     */
+    public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
+        KeyRotation rotation = new KeyRotation(
+                settings.node(),
+                settings.storage(),
+                assembly.apply().isWitness(),
+                () -> group.snapshot(true),
+                group::stopReason);
+        return rotation.start(
+                threads.forCallbacks("key-rotation"), callbacks, group.deadline(deadline) - time.nanoTime());
+    }
+
+    /**
+     * Implements {@link dev.multipaxos.PaxosNode#checkStopSafety}.
+     *
+     * @param deadline how long each member has to respond
+     */
+    public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
+        long timeoutNanos = group.deadline(deadline) - time.nanoTime();
+        StopReason why = group.stopReason();
+        if (why != null) {
+            return group.refused(why.exception(false));
+        }
+        Map<Integer, String> others = new TreeMap<>(assembly.addresses().members());
+        others.remove(settings.node());
+        Bytes hello =
+                ClusterJoin.clientHello(settings.group(), assembly.identity().cluster());
+        return new StatusSurvey(settings.transport(), hello)
+                .collect(others, timeoutNanos)
+                .thenApplyAsync(
+                        responses -> StopSafety.of(Stream.concat(Stream.of(group.status()), responses.stream())
+                                .toList()),
+                        callbacks::execute);
+    }
+
+    /**
+     * Stops the node because of a failure. Only the first failure is recorded. Called by the thread that failed, which
+     * then ends.
+     */
+    private void fail(Throwable cause) {
+        if (group.beginStop(cause)) {
+            if (cause
+                    instanceof
+                    PaxosException.StorageRefused refused) { // the message is sufficient, so no stack trace is logged
+                LOG.error(
+                        "node {} stops: it was started with {}. {}",
+                        settings.node(),
+                        settings.storage(),
+                        refused.getMessage());
+            } else {
+                LOG.error("node {} stops: {}", settings.node(), ReplacedJar.reason(cause), cause);
+            }
+            loop.finish();
+        }
+    }
+
+    /**
+     * Called as the last step when the loop ends. Fails the pending calls, which can no longer complete, and stops the
+     * other jobs.
+     */
+    private void onLoopEnded() {
+        StopReason why = group.stopReason();
+        if (why == null) {
+            throw new IllegalStateException("the loop of node " + settings.node() + " ended without a reason");
+        }
+        try {
+            group.failCalls();
+            settings.transport().close();
+        } catch (RuntimeException e) {
+            LOG.error("node {}: the transport could not be closed", settings.node(), e);
+        } finally {
+            assembly.finishJobs(); // close() waits for the jobs to end
+        }
+        callbacks.execute(
+                () -> { // runs after the callbacks of the failed calls
+                    Throwable cause = why.cause();
+                    if (cause != null) {
+                        listenerDispatcher.stopped(cause);
+                    }
+                    listenerDispatcher.finish();
+                    callbacks.finish();
+                });
+    }
+
+    /**
+     * Implements {@link dev.multipaxos.PaxosNode#close}. The node's own threads cannot wait for the shutdown, because
+     * they take part in it. If one of them calls this method, a new thread is started to finish closing the node.
+     */
+    public void close() {
+        if (!threads.isJob() && !loop.isOnThread()) {
+            transferBeforeClose();
+        }
+        group.beginStop(null);
+        loop.finish();
+        if (!threads.isJob() && !loop.isOnThread()) {
+            threads.release(threads.awaitEnd(), this::release);
+        } else if (!closing.getAndSet(true)) {
+            threads.forCallbacks("close").newThread(this::close).start();
+        }
+    }
+
+    /**
+     * If this node is the leader, tries briefly to transfer leadership before closing, so that the cluster need not
+     * wait for an election timeout.
+     */
+    private void transferBeforeClose() {
+        boolean leads =
+                group.stopReason() == null && assembly.leadership().view().role() == Role.LEADER;
+        if (!leads || assembly.gate().connected().isEmpty()) {
+            return;
+        }
+        RequestBudget own =
+                new RequestBudget(1, 0); // a separate budget, so that pending calls cannot block the transfer
+        own.enter(1, 0);
+        long patience = Math.min(
+                TRANSFER_TIMEOUT_NANOS, 2 * settings.timing().electionTimeout().toNanos());
+        TransferLeadershipCall call = new TransferLeadershipCall(own, 0, time.nanoTime() + patience);
+        CompletableFuture<Integer> another = call.future();
+        if (!assembly.mailbox().add(call)) {
+            return;
+        }
+        try {
+            another.get(patience, TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.info(
+                    "node {} closes without transferring leadership: {}",
+                    settings.node(),
+                    String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt(); // close() waits for the threads next, and handles the interrupt there
+        }
+    }
+
+    private synchronized void release() {
+        if (!released) {
+            released = true;
+            settings.storage().close();
+            LOG.info("node {} is closed", settings.node());
+        }
+    }
+
+    /** Closes the node like {@link #close}, but is used when the node's threads were never started. */
+    public void closeWithoutThreads() throws StorageException {
+        group.beginStop(null);
+        onLoopEnded();
+        boolean more = true;
+        while (more) {
+            more = journal().step();
+        }
+        assembly.transfers().ended();
+        settings.storage().close();
+    }
+
+    /**
+     * Creates the threads.
+     *
+     * @param host the transport thread on which the event loop runs; null if the loop has its own thread
+     * @param failed called by a thread whose failure must stop the node
+     * @return the threads, not yet started, in the order in which they end
+     */
+    private List<Thread> threads(Transport.@Nullable Host host, Consumer<Throwable> failed) {
+        Job turns = host == null
+                ? loop
+                : new TransportThreadLoop(
+                        loop, assembly.mailbox(), host, settings.timing().tick().toNanos());
+        return List.of(
+                thread("loop", turns, failed),
+                thread("storage", journal(), failed),
+                thread("apply", assembly.apply(), failed),
+                new Thread(
+                        null,
+                        thread("check", assembly.check(), failed),
+                        "paxos-" + settings.node() + "-check",
+                        CommandCheck.STACK_BYTES),
+                thread("catchup", assembly.reader(), failed),
+                thread("snapshot", assembly.snapshotJob(), failed),
+                thread("transfer", assembly.transfers(), failed));
+    }
+
+    private Thread thread(String name, Job job, Consumer<Throwable> failed) {
+        return new NodeThread("paxos-" + settings.node() + "-" + name, job, failed);
+    }
+}

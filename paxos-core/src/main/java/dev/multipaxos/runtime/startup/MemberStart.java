@@ -1,0 +1,52 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.runtime.loop.JoinConfig;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.BootstrapCheck;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.Contact;
+import java.util.List;
+
+/**
+ * The information that a member needs only when it starts.
+ *
+ * @param bootstrap the group's bootstrap configuration
+ * @param hasJoined whether the configuration came from a running cluster and not from the member's own settings
+ * @param contacts the addresses of the other members that the running cluster reported
+ * @param address the member's advertised address; empty if the member is reached through its host
+ * @param zone the member's zone; empty if it has none
+ * @param priority the leader priority
+ * @param forgetsRefusal whether to start even if the storage records that the other members refused it
+ */
+public record MemberStart(
+        BootstrapCheck bootstrap,
+        boolean hasJoined,
+        List<Contact> contacts,
+        String address,
+        String zone,
+        int priority,
+        boolean forgetsRefusal) {
+
+    /**
+     * Describes the start of a member that has its own address and storage.
+     *
+     * @throws StorageException if the stored bootstrap configuration cannot be read
+     */
+    public static MemberStart of(NodeSettings<?, ?> settings) throws StorageException {
+        JoinConfig join = settings.joinConfig();
+        return new MemberStart(
+                BootstrapCheck.of(settings),
+                join != null,
+                join == null ? List.of() : join.contacts(),
+                settings.address(),
+                settings.zone(),
+                settings.priority(),
+                settings.forgetsRefusal());
+    }
+
+    /** Describes the start of a member whose bootstrap configuration is derived from a host's catalog. */
+    public static MemberStart of(BootstrapConfig bootstrap) {
+        return new MemberStart(BootstrapCheck.of(bootstrap), true, List.of(), "", "", 0, false);
+    }
+}
