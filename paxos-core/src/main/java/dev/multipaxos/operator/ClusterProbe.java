@@ -3,10 +3,14 @@ package dev.multipaxos.operator;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Description;
+import dev.multipaxos.wire.client.ClientMessage.Unrouted;
 import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -50,13 +54,19 @@ final class ClusterProbe {
             String address,
             @Nullable Description description,
             @Nullable NodeStatus status,
-            String failure) {}
+            String failure,
+            @Nullable Unrouted redirect) {
+        Response(String address, @Nullable Description description, @Nullable NodeStatus status, String failure) {
+            this(address, description, status, failure, null);
+        }
+    }
 
     private final MemberRequests requests;
     private final List<String> seeds;
     private volatile List<String> learned = List.of();
     private volatile long cluster = MemberRequests.ANY_CLUSTER;
     private final AtomicLong instance = new AtomicLong(InstanceId.UNKNOWN);
+    private volatile boolean isCatalog;
     private volatile String expected = "the members that responded before";
 
     ClusterProbe(MemberRequests requests, List<String> seeds) {
@@ -101,6 +111,11 @@ final class ClusterProbe {
     /** {@return a request sender whose requests are accepted only by the members of this cluster} */
     MemberRequests requests() {
         return requests.forCluster(cluster);
+    }
+
+    /** {@return whether the last survey found the catalog of a host cluster} */
+    boolean isCatalog() {
+        return isCatalog;
     }
 
     long graceNanos() {
@@ -174,7 +189,17 @@ final class ClusterProbe {
                 if (!foreign.isEmpty()) {
                     throw new OtherCluster(foreign + " belongs to a different cluster than " + expected);
                 }
-                throw new PaxosException.Unavailable("no member responded within " + Waits.text(requests.timeout())
+                List<Unrouted> redirects = responses.values().stream()
+                        .map(Response::redirect)
+                        .filter(Objects::nonNull)
+                        .toList();
+                String name = requests.name();
+                if (name != null && isUnknownToMajority(redirects)) {
+                    throw new PaxosException.NotHere("there is no group named " + PeerText.quoted(name), List.of());
+                }
+                throw new PaxosException.Unavailable((redirects.isEmpty()
+                                ? "no member responded within " + Waits.text(requests.timeout())
+                                : "no responding host runs the group")
                         + ":"
                         + contacted.stream()
                                 .map(address -> "\n  " + address + ": " + failure(address))
@@ -188,6 +213,16 @@ final class ClusterProbe {
             return survey;
         }
 
+        /** A single host cannot tell that a group does not exist, because its copy of the catalog may be outdated. */
+        private static boolean isUnknownToMajority(List<Unrouted> redirects) {
+            long hosts =
+                    redirects.stream().map(Unrouted::reason).distinct().count(); // The reason includes the host id.
+            return !redirects.isEmpty()
+                    && redirects.stream()
+                            .allMatch(redirect -> redirect.unknown()
+                                    && 2 * hosts > redirect.addresses().size());
+        }
+
         private void contact(Collection<String> addresses) {
             for (String address : addresses) {
                 if (contacted.add(address)) {
@@ -197,9 +232,9 @@ final class ClusterProbe {
         }
 
         private CompletableFuture<Response> request(String address) {
-            CompletableFuture<Description> described;
+            CompletableFuture<ClientMessage> described;
             try {
-                described = requests.describe(address);
+                described = requests.describeOrRedirect(address);
             } catch (IllegalArgumentException malformed) {
                 if (seeds.contains(address)) {
                     throw new PaxosException.InvalidConfiguration(List.of(String.valueOf(malformed.getMessage())));
@@ -207,20 +242,27 @@ final class ClusterProbe {
                 described = CompletableFuture.failedFuture(malformed);
             }
             return described
-                    .thenCompose(description -> withStatus
-                            ? requests.status(address)
-                                    .handle((status, failure) -> new Response(
-                                            address,
-                                            description,
-                                            status,
-                                            failure == null ? "" : Waits.reason(address, failure)))
-                            : CompletableFuture.completedFuture(
-                                    new Response(address, description, null, "the status was not requested")))
+                    .thenCompose(response -> onDescribed(address, response))
                     .exceptionally(failure -> new Response(address, null, null, Waits.reason(address, failure)));
         }
 
+        private CompletableFuture<Response> onDescribed(String address, ClientMessage response) {
+            if (response instanceof Unrouted redirect) {
+                return CompletableFuture.completedFuture(
+                        new Response(address, null, null, PeerText.oneLine(redirect.reason()), redirect));
+            }
+            Description description = MemberRequests.expect(address, response, Description.class);
+            if (!withStatus) {
+                return CompletableFuture.completedFuture(
+                        new Response(address, description, null, "the status was not requested"));
+            }
+            return requests.status(address)
+                    .handle((status, failure) -> new Response(
+                            address, description, status, failure == null ? "" : Waits.reason(address, failure)));
+        }
+
         /** Records a response. {@return whether it comes from a healthy member with a state machine} */
-        private boolean accept(Response response) {
+        private boolean accept(Response response) throws IOException {
             String address = response.address();
             Description description = response.description();
             if (description != null && !isOfThisCluster(address, description)) {
@@ -229,10 +271,15 @@ final class ClusterProbe {
                 return false;
             }
             responses.put(address, response);
+            if (response.redirect() != null) {
+                contact(response.redirect().addresses());
+            }
             if (description == null) {
                 return false;
             }
             descriptions.add(description);
+            isCatalog =
+                    BootstrapConfigCodec.decode(description.foundingRecord()).group() == BootstrapConfig.CATALOG;
             contact(description.addresses().values());
             NodeStatus status = response.status();
             return description.leader() != 0

@@ -12,12 +12,14 @@ import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Describe;
 import dev.multipaxos.wire.client.ClientMessage.Description;
+import dev.multipaxos.wire.client.ClientMessage.Named;
 import dev.multipaxos.wire.client.ClientMessage.Operate;
 import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Query;
 import dev.multipaxos.wire.client.ClientMessage.QueryResult;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Task;
+import dev.multipaxos.wire.client.ClientMessage.Unrouted;
 import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
@@ -27,31 +29,57 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to individual members, with a separate connection for each request. Futures fail with {@link
- * PaxosException.Unavailable}, whose message begins with the member's address. Any thread may call the methods.
+ * Sends requests to individual members. A request to a node or to the catalog of a host has its own connection, and the
+ * requests to a host's groups share one. Futures fail with {@link PaxosException.Unavailable}, whose message begins
+ * with the member's address. Any thread may call the methods.
  *
  * @param transport the transport that connects to the members
- * @param group the members' group
+ * @param hosts the connections for requests that only hosts serve
+ * @param group the members' group, if they are standalone nodes
+ * @param name the name of the group on a host cluster; null for standalone nodes and for the catalog
  * @param cluster the expected cluster id, or {@link #ANY_CLUSTER}; members of another cluster reject the requests
  * @param timeout how long to wait for a response
  * @param snapshotTimeout how long to wait for a snapshot if the member still responds but the snapshot makes no
  *     progress
  */
-record MemberRequests(Transport transport, int group, long cluster, Duration timeout, Duration snapshotTimeout) {
+record MemberRequests(
+        Transport transport,
+        HostConnections hosts,
+        int group,
+        @Nullable String name,
+        long cluster,
+        Duration timeout,
+        Duration snapshotTimeout) {
     static final long ANY_CLUSTER = 0;
     static final long RETRY_MILLIS = 100;
 
     private static final Executor LATER = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS);
 
     MemberRequests forCluster(long id) {
-        return new MemberRequests(transport, group, id, timeout, snapshotTimeout);
+        return new MemberRequests(transport, hosts, group, name, id, timeout, snapshotTimeout);
+    }
+
+    /** {@return a sender of requests to a host cluster's group with this name, or to its catalog if the name is null} */
+    MemberRequests forGroup(@Nullable String other) {
+        return new MemberRequests(transport, hosts, group, other, ANY_CLUSTER, timeout, snapshotTimeout);
+    }
+
+    MemberRequests withTimeouts(Duration response, Duration snapshot) {
+        return new MemberRequests(transport, hosts, group, name, cluster, response, snapshot);
     }
 
     /** {@return the member's identity and its view of the membership} */
     CompletableFuture<Description> describe(String member) {
-        return send(member, new Describe(1), Description.class);
+        return describeOrRedirect(member).thenApply(response -> expect(member, response, Description.class));
+    }
+
+    /** {@return a {@link Description}, or {@link Unrouted} if the member is a host that does not run the group} */
+    CompletableFuture<ClientMessage> describeOrRedirect(String member) {
+        return exchange(member, Describe::new, 0);
     }
 
     CompletableFuture<NodeStatus> status(String member) {
@@ -79,7 +107,7 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
      * the query, because that happens only after the barrier.
      */
     private CompletableFuture<Long> readIndexByQuery(String member) {
-        return send(member, new Query(1, ReadTerms.Guarantee.LINEARIZABLE, Bytes.EMPTY), ClientMessage.class)
+        return exchange(member, id -> new Query(id, ReadTerms.Guarantee.LINEARIZABLE, Bytes.EMPTY), 0)
                 .thenCompose(response -> {
                     if (response instanceof QueryResult result
                             && (result.status() == Status.OK || result.status() == Status.QUERY_FAILED)) {
@@ -153,22 +181,52 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
 
     /** {@return the response, regardless of its status} */
     CompletableFuture<Operated> send(String member, Operate request) {
-        return send(member, request, Operated.class);
+        long responseBytes = request.task() == Task.SNAPSHOT_PART
+                ? Math.min(request.maxBytes(), request.bytes() - request.offset())
+                : request.maxBytes();
+        return exchange(member, request::withId, responseBytes)
+                .thenApply(response -> expect(member, response, Operated.class));
     }
 
-    private <T extends ClientMessage> CompletableFuture<T> send(String member, ClientMessage request, Class<T> type) {
-        Bytes hello = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, cluster, group));
-        CompletableFuture<T> future = new CompletableFuture<>();
+    /** {@return a host's response to a request that addresses no single replica, regardless of its status} */
+    CompletableFuture<Operated> sendToHost(String host, LongFunction<ClientMessage> request, long responseBytes) {
+        return withTimeout(host, hosts.send(host.strip(), request, responseBytes))
+                .thenApply(response -> expect(host, response, Operated.class));
+    }
+
+    /** {@return the response, if it has the expected type} */
+    static <T extends ClientMessage> T expect(String member, ClientMessage response, Class<T> type) {
+        if (type.isInstance(response)) {
+            return type.cast(response);
+        } else if (response instanceof Unrouted unrouted) {
+            throw new PaxosException.Unavailable(member + ": " + PeerText.oneLine(unrouted.reason()));
+        } else if (response instanceof Operated operated && operated.status() != Status.OK) {
+            throw refusal(member, operated);
+        }
+        throw new PaxosException.Unavailable(member + ": it sent an unexpected response");
+    }
+
+    private CompletableFuture<ClientMessage> exchange(
+            String member, LongFunction<ClientMessage> request, long responseBytes) {
+        String named = name;
+        return withTimeout(
+                member,
+                named == null
+                        ? ask(member, request.apply(1))
+                        : hosts.send(
+                                member.strip(),
+                                id -> new Named(named, cluster, ClientCodec.head(request.apply(id))),
+                                responseBytes));
+    }
+
+    private CompletableFuture<ClientMessage> ask(String member, ClientMessage request) {
+        Bytes hello = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, cluster, group, true));
+        CompletableFuture<ClientMessage> future = new CompletableFuture<>();
         transport.ask(member.strip(), hello, ClientCodec.head(request), new Transport.Answer() {
             @Override
             public void answered(Bytes frame) {
                 try {
-                    ClientMessage response = ClientCodec.decode(frame);
-                    if (type.isInstance(response)) {
-                        future.complete(type.cast(response));
-                    } else {
-                        failed(member + ": it sent an unexpected response");
-                    }
+                    future.complete(ClientCodec.decode(frame));
                 } catch (WireException e) {
                     failed(member + ": its response cannot be read: " + e.getMessage());
                 }
@@ -179,11 +237,30 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
                 future.completeExceptionally(new PaxosException.Unavailable(why));
             }
         });
-        return future.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                        failure instanceof TimeoutException
-                                ? new PaxosException.Unavailable(member + ": no response within " + Waits.text(timeout))
-                                : failure));
+        return future;
+    }
+
+    private CompletableFuture<ClientMessage> withTimeout(String member, CompletableFuture<ClientMessage> response) {
+        return response.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(explain(member, failure)));
+    }
+
+    /**
+     * Rewords a timeout, and the handshake refusals that mean that the process cannot serve this kind of request. A
+     * refusal has no code, so it is recognized by its text, which released versions can no longer change.
+     */
+    private Throwable explain(String member, Throwable failure) {
+        String why = String.valueOf(failure.getMessage());
+        if (failure instanceof TimeoutException) {
+            return new PaxosException.Unavailable(member + ": no response within " + Waits.text(timeout));
+        } else if (why.contains("this is a PaxosHost")) {
+            return new PaxosException.Unavailable(
+                    member + ": this host runs a library version that accepts no operator requests. Upgrade it first");
+        } else if (why.contains("it asks for group " + Integer.MAX_VALUE)) {
+            return new PaxosException.Unavailable(
+                    member + ": this is a standalone node, which has no named groups. Only hosts have them");
+        }
+        return failure;
     }
 
     static PaxosException refusal(String member, Operated response) {

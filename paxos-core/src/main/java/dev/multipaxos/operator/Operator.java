@@ -1,11 +1,13 @@
 package dev.multipaxos.operator;
 
+import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientMessage.Operate;
 import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Status;
@@ -32,6 +34,9 @@ import java.util.function.IntPredicate;
  * addresses to discover all members. It then selects a healthy member, and fails over to another member if necessary.
  * Such a method fails immediately if every connection is refused.
  *
+ * <p>If the addresses belong to {@linkplain dev.multipaxos.PaxosHost hosts}, the methods address the catalog, which is
+ * the group of all hosts. {@link #group} addresses one of the other groups.
+ *
  * <p><b>Threads.</b> Any thread may call the methods. Futures are completed on a transport thread, which must not be
  * blocked. Blocking methods throw {@link java.io.InterruptedIOException} if the thread is interrupted.
  */
@@ -42,12 +47,16 @@ public final class Operator implements AutoCloseable {
 
     private final MemberRequests requests;
 
-    private Operator(Transport transport, int group, Duration timeout, Duration snapshotTimeout) {
-        this.requests = new MemberRequests(transport, group, MemberRequests.ANY_CLUSTER, timeout, snapshotTimeout);
+    private Operator(MemberRequests requests) {
+        this.requests = requests;
+    }
+
+    MemberRequests requests() {
+        return requests;
     }
 
     /**
-     * Starts an operator for group 1, with the default limits.
+     * Starts an operator for hosts, or for the nodes of group 1, with the default limits.
      *
      * @param transport the transport that connects to the members. It must use TLS if the members require TLS. This
      *     method starts the transport on a loopback port that rejects all incoming connections, and {@link #close}
@@ -63,14 +72,21 @@ public final class Operator implements AutoCloseable {
      * Starts an operator for a group.
      *
      * @param transport the transport, as for {@link #start(Transport)}
-     * @param group the group whose members receive the requests
+     * @param group the group whose members receive the requests; hosts ignore it
      * @param limits the limits that specify the members' maximum frame size
      * @return the operator
      * @throws IOException if the transport cannot be started
      */
     public static Operator start(Transport transport, int group, Limits limits) throws IOException {
         transport.start("127.0.0.1:0", limits.frameBytes(), new RejectAllReceiver());
-        return new Operator(transport, group, TIMEOUT, SNAPSHOT_TIMEOUT);
+        return new Operator(new MemberRequests(
+                transport,
+                new HostConnections(transport),
+                group,
+                null,
+                MemberRequests.ANY_CLUSTER,
+                TIMEOUT,
+                SNAPSHOT_TIMEOUT));
     }
 
     /**
@@ -91,7 +107,79 @@ public final class Operator implements AutoCloseable {
                 throw new IllegalArgumentException("a timeout must be positive and at most a year, not " + timeout);
             }
         }
-        return new Operator(requests.transport(), requests.group(), response, snapshot);
+        return new Operator(requests.withTimeouts(response, snapshot));
+    }
+
+    /**
+     * Returns an operator for one group of a host cluster. This method sends no request. The methods of the result take
+     * the addresses of hosts. Those that take a list find the group's hosts themselves, and throw {@link
+     * PaxosException.NotHere} if the group does not exist. The requests for all groups share one connection per host.
+     *
+     * <p>The results contain member ids. A member id is the id of the host, plus a multiple of 10,000 if the replica
+     * was added after the group was created; {@link #hostOf} converts it. A new leader can be specified by either id.
+     *
+     * @param name the group's name
+     * @return an operator that shares this operator's transport, so closing either operator closes both
+     * @throws IllegalArgumentException if the name is empty, is not valid Unicode, or is longer than 255 bytes of UTF-8
+     */
+    public Operator group(String name) {
+        Bytes encoded = Bytes.utf8(name);
+        if (name.isEmpty()
+                || encoded.length() > GroupType.NAME_BYTES_MAX
+                || !encoded.toUtf8().equals(name)) {
+            throw new IllegalArgumentException(
+                    "a group name must be 1 to " + GroupType.NAME_BYTES_MAX + " bytes of valid UTF-8");
+        }
+        return new Operator(requests.forGroup(name));
+    }
+
+    /**
+     * Finds the host on which a member of a group runs.
+     *
+     * @param member a member id from a result of {@link #group}
+     * @return the id of the host
+     */
+    public static int hostOf(int member) {
+        return Placement.hostOf(member);
+    }
+
+    /**
+     * Finds out whether addresses belong to hosts or to standalone nodes. This method requires no permission, and fails
+     * in the same cases as {@link #survey}.
+     *
+     * @param members the addresses of some members, as {@code host:port}
+     * @return whether the members are hosts
+     * @throws IOException if the thread is interrupted
+     */
+    public boolean isHostCluster(List<String> members) throws IOException {
+        ClusterProbe probe = new ClusterProbe(requests.forGroup(null), members);
+        probe.survey(id -> false, false);
+        return probe.isCatalog();
+    }
+
+    /**
+     * Lists the groups of a host cluster, including every group that was created before this call. This needs a
+     * majority of all hosts, and does not wake any group.
+     *
+     * @param hosts the addresses of some hosts, as {@code host:port}
+     * @return the groups
+     * @throws IOException if the thread is interrupted
+     * @throws PaxosException.Unavailable if no host can confirm that its list is up to date
+     */
+    public GroupListing listGroups(List<String> hosts) throws IOException {
+        return GroupLister.current(new ClusterProbe(requests.forGroup(null), hosts));
+    }
+
+    /**
+     * Lists the groups that one host knows, with the status of that host's replicas. The list may be outdated. This
+     * needs no other host, and does not wake any group.
+     *
+     * @param host the host's address, as {@code host:port}
+     * @return the groups. The future fails with {@link PaxosException.Unavailable} if the host does not respond or
+     *     denies the request
+     */
+    public CompletableFuture<GroupListing> listGroups(String host) {
+        return GroupLister.local(requests, host);
     }
 
     /**

@@ -42,4 +42,24 @@ public interface Authorizer {
      * @return whether the action is permitted
      */
     boolean permits(String client, Action action);
+
+    /**
+     * Checks whether a client may perform an action on one group of a {@link dev.multipaxos.PaxosHost}. A host calls
+     * this method for commands, queries, watches and operator requests that address a group. It calls {@link
+     * #permits(String, Action)} for requests that address the host or its catalog, and a standalone node always does.
+     *
+     * <p>A client can look up a group if it may propose, read or operate, and a listing contains the groups that the
+     * client may operate. A client that may do none of these cannot find out whether the group exists. This method may
+     * therefore be called with a name that no group has.
+     *
+     * <p>The default implementation ignores the group and calls {@link #permits(String, Action)}.
+     *
+     * @param client the client's name, as for {@link #permits(String, Action)}
+     * @param action the requested action. {@link Action#CHANGE_MEMBERS} stands for changing the hosts of the group
+     * @param group the group's name
+     * @return whether the action is permitted
+     */
+    default boolean permits(String client, Action action, String group) {
+        return permits(client, action);
+    }
 }

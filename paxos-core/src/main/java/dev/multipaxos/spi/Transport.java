@@ -253,6 +253,51 @@ public interface Transport extends AutoCloseable {
                 + " Transport.ask");
     }
 
+    /** A connection that was opened with {@link Transport#openLink}. Thread-safe. */
+    interface Link {
+        /**
+         * Sends a frame as soon as the handshake is complete. The frame is dropped if the link has closed. The caller
+         * limits the number of frames that await a response.
+         *
+         * @param frame a head and a body, which together must not exceed the maximum frame size
+         */
+        void send(Bytes frame);
+    }
+
+    /** Receives the events of a {@link Link}, on a thread of the transport. The methods do not throw or block. */
+    interface LinkListener {
+        /**
+         * Receives a frame from the other side.
+         *
+         * @param frame the head followed by the body; the frame may be retained
+         */
+        void onFrame(Bytes frame);
+
+        /**
+         * Reports that the link could not be opened or has closed. This is the last call.
+         *
+         * @param why a human-readable message, as for {@link Answer#failed}
+         */
+        void onClosed(String why);
+    }
+
+    /**
+     * Connects to an address like {@link #ask}, but keeps the connection open for any number of requests and responses.
+     * The link does not reconnect, and it is closed with the transport. An {@link dev.multipaxos.operator.Operator}
+     * uses one link for its requests to all groups of a host.
+     *
+     * <p>The default implementation returns null. The operator then calls {@link #ask} for each request.
+     *
+     * @param address {@code host:port}
+     * @param hello a client's hello, as for {@link #ask}
+     * @param listener receives the responses. It is not called if this method throws, which it does if the address is
+     *     invalid or the transport is not running
+     * @return the link; null if the transport does not support links
+     */
+    default @Nullable Link openLink(String address, Bytes hello, LinkListener listener) {
+        return null;
+    }
+
     /**
      * Queues a frame for a node. A short frame may overtake a long frame; otherwise frames arrive in the order in which
      * they were sent.

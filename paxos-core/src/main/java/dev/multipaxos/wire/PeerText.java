@@ -18,6 +18,26 @@ public final class PeerText {
     }
 
     /**
+     * Quotes a name for a message or a terminal. Quotes, backslashes and unprintable characters are escaped as in JSON,
+     * so different names never look the same.
+     */
+    public static String quoted(String name) {
+        StringBuilder quoted = new StringBuilder("\"");
+        name.codePoints().forEach(character -> {
+            if (character == '"' || character == '\\') {
+                quoted.append('\\').appendCodePoint(character);
+            } else if (isUnprintable(character)) {
+                for (char unit : Character.toChars(character)) {
+                    quoted.append(String.format("\\u%04x", (int) unit));
+                }
+            } else {
+                quoted.appendCodePoint(character);
+            }
+        });
+        return quoted.append('"').toString();
+    }
+
+    /**
      * Unicode format characters count as unprintable, because they include the right-to-left override, which reverses
      * the rest of a line.
      */

@@ -328,6 +328,11 @@ class GoldenBytesTest {
         all.put(
                 "client.Located",
                 new ClientMessage.Located(7, 5, List.of(1, 2, 4), ClientMessage.Presence.RUNS, 2, true));
+        all.put("client.Named", new ClientMessage.Named("alice", 9, Bytes.utf8("a frame")));
+        all.put("client.Unrouted", new ClientMessage.Unrouted(7, true, "why", List.of("a:1")));
+        all.put(
+                "client.HostRequest",
+                new ClientMessage.HostRequest(7, ClientMessage.HostTask.LIST_GROUPS, "alice", 2, 3));
         all.put("snapshot.Header", new SnapshotPart.Header(43, 1_790_000_000_000L, 1_790_000_000_007L, 1, 2));
         all.put(
                 "snapshot.Header with-levels",

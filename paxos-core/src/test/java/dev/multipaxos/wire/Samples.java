@@ -525,6 +525,20 @@ final class Samples {
         return new ClientMessage.Routed(id(), bytes());
     }
 
+    ClientMessage.Named named() {
+        return new ClientMessage.Named(text(), anyLong(), bytes());
+    }
+
+    ClientMessage.Unrouted unrouted() {
+        return new ClientMessage.Unrouted(
+                anyLong(), random.nextBoolean(), text(), List.of(text(), text()).subList(0, random.nextInt(3)));
+    }
+
+    ClientMessage.HostRequest hostRequest() {
+        return new ClientMessage.HostRequest(
+                anyLong(), oneOf(ClientMessage.HostTask.values()), text(), idOrZero(), idOrZero());
+    }
+
     ClientMessage.Locate locate() {
         return new ClientMessage.Locate(anyLong(), text());
     }

@@ -4,13 +4,14 @@ import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Asks the application's authorizer whether a client may perform an action. The authorizer may be slow, so it must
  * never run on the event loop.
  */
-final class Permission {
+public final class Permission {
 
     /** The maximum length of an error text, which is sent to the client. */
     private static final int TEXT_CHARS_MAX = 500;
@@ -18,8 +19,8 @@ final class Permission {
     private Permission() {}
 
     /** {@return why the client may not perform the action; null if it may} */
-    static @Nullable String refusal(Caller caller, Action action) {
-        String who = caller.name().isEmpty() ? "a client without a name" : "client " + caller.name();
+    public static @Nullable String refusal(Caller caller, Action action) {
+        String who = who(caller);
         InterruptFlag.clear(); // the codec may have left the interrupt flag set when it checked the previous command
         try {
             return caller.authorizer().permits(caller.name(), action)
@@ -31,6 +32,33 @@ final class Permission {
         } finally {
             InterruptFlag.clear();
         }
+    }
+
+    /**
+     * {@return why a client may not look up a group; null if it may perform any action that needs a lookup}
+     *
+     * @param forGroup a result of {@link #forGroup}
+     */
+    public static @Nullable String lookupRefusal(Caller forGroup) {
+        for (Action action : List.of(Action.READ, Action.PROPOSE, Action.OPERATE)) {
+            if (refusal(forGroup, action) == null) {
+                return null;
+            }
+        }
+        return who(forGroup)
+                + " may not propose commands, read or operate this group: denied by the authorizer of this member";
+    }
+
+    private static String who(Caller caller) {
+        return caller.name().isEmpty() ? "a client without a name" : "client " + caller.name();
+    }
+
+    /** {@return a caller whose permissions are those that the given caller has for one group of a host} */
+    public static Caller forGroup(Caller caller, String group) {
+        return caller.equals(Caller.ANYBODY)
+                ? caller
+                : new Caller(
+                        caller.name(), (client, action) -> caller.authorizer().permits(client, action, group));
     }
 
     private static String named(Action action) {

@@ -4,6 +4,7 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.execution.LogEvents;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.WireException;
@@ -37,6 +38,8 @@ final class Clients {
 
     private final HostParts host;
     private final GroupReconciler groupReconciler;
+    private final OperatorRequests operators;
+    private final Set<Long> connections = new HashSet<>(); // The open connections that have sent a request.
 
     // Both maps record which client connections have called which running groups. The first is keyed by connection, and
     // the second by group.
@@ -49,14 +52,25 @@ final class Clients {
     Clients(HostParts host, GroupReconciler groupReconciler) {
         this.host = host;
         this.groupReconciler = groupReconciler;
+        this.operators = new OperatorRequests(host, groupReconciler, this, new AuthorizerCalls(host));
     }
 
     void onMessage(long connection, Caller caller, ClientMessage message) {
+        connections.add(connection);
         try {
             if (message instanceof ClientMessage.Routed routed) {
                 onRouted(connection, caller, routed);
             } else if (message instanceof ClientMessage.Locate question) {
                 onLocate(connection, question);
+            } else if (message instanceof ClientMessage.Named named) {
+                operators.onNamed(connection, caller, named);
+            } else if (message instanceof ClientMessage.Operate request) {
+                operators.onCatalogRequest(connection, caller, request);
+            } else if (message instanceof ClientMessage.HostRequest request) {
+                operators.onHostRequest(connection, caller, request);
+            } else if (message instanceof ClientMessage.ChangeMembers) {
+                throw new WireException(
+                        "the members of a host cluster change only when a host joins or is retired", null);
             } else {
                 throw new WireException("the request names no group; use HostClient to call a host", null);
             }
@@ -81,15 +95,29 @@ final class Clients {
             return;
         }
         long call = idOfCall(ClientCodec.decode(routed.frame()));
-        HostedGroup.Open<?, ?, ?> open = group == null ? null : group.running();
-        if (open == null) {
+        if (group == null || group.running() == null) {
             redirect(connection, routed.group(), call);
+        } else {
+            forward(connection, caller, group, routed.frame());
+        }
+    }
+
+    boolean isOpen(long connection) {
+        return connections.contains(connection);
+    }
+
+    /** Passes a request to a running group, which checks the caller's permission for the group. */
+    void forward(long connection, Caller caller, HostedGroup<?, ?, ?> group, Bytes frame) {
+        var open = group.running();
+        if (open == null || !isOpen(connection)) {
             return;
         }
         if (called.computeIfAbsent(connection, none -> new LinkedHashSet<>()).add(group)) {
             callers.computeIfAbsent(group, none -> new HashSet<>()).add(connection);
         }
-        open.node().gate().onClient(connection, caller, routed.frame());
+        open.node()
+                .gate()
+                .onClient(connection, Permission.forGroup(caller, group.entry().name()), frame);
         open.node().gate().onBurstEnd();
     }
 
@@ -112,11 +140,12 @@ final class Clients {
         send(connection, new ClientMessage.Routed(group, refusal));
     }
 
-    private void send(long connection, ClientMessage message) {
+    void send(long connection, ClientMessage message) {
         host.transport().sendToClient(connection, ClientCodec.head(message), ClientCodec.body(message));
     }
 
     void onClosed(long connection) {
+        connections.remove(connection);
         called.getOrDefault(connection, Set.of()).forEach(group -> release(group, connection));
         called.remove(connection);
     }

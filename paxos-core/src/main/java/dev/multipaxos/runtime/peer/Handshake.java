@@ -379,7 +379,8 @@ public final class Handshake {
                     + ", the cluster of the first member that it contacted; this is cluster " + hex(identity.cluster())
                     + ". Either the members were started with different lists, quorums or limits, or the"
                     + " client lists members of two clusters";
-        } else if (client.group() != identity.group()) {
+        } else if (client.group() != identity.group()
+                && !(client.acceptsHosts() && identity.group() == BootstrapConfig.CATALOG)) {
             return clientsGroupProblem(client.group());
         }
         return null;
@@ -429,8 +430,8 @@ public final class Handshake {
 
     private String clientsGroupProblem(int group) {
         if (identity.group() == BootstrapConfig.CATALOG) {
-            return "this is a PaxosHost: call its groups with HostClient, and get its status with"
-                    + " PaxosHost.status(). PaxosClient, PaxosNode and the paxos command are for single nodes";
+            return "this is a PaxosHost: call its groups with HostClient. PaxosClient and PaxosNode are for single"
+                    + " nodes. An Operator or a paxos command that gets this message must be upgraded";
         } else if (group == BootstrapConfig.CATALOG) {
             return "this is a PaxosNode: call it with PaxosClient. HostClient and PaxosHost are for hosts";
         }

@@ -85,6 +85,11 @@ public final class ClientCodec {
                 List.of(head(RoutingFields.routed(group, head.length() + body.length())), head));
     }
 
+    /** {@return the complete frame of a message} The body is copied. */
+    public static Bytes frame(ClientMessage message) {
+        return HeaderFields.concatenated(List.of(head(message), body(message)));
+    }
+
     /**
      * Returns the body of a message's frame.
      *
@@ -107,6 +112,8 @@ public final class ClientCodec {
             return answer.body();
         } else if (message instanceof ClientMessage.Routed routed) {
             return routed.frame();
+        } else if (message instanceof ClientMessage.Named named) {
+            return named.frame();
         }
         return Bytes.EMPTY;
     }
@@ -186,6 +193,12 @@ public final class ClientCodec {
             return RoutingFields.of(question);
         } else if (message instanceof ClientMessage.Located answer) {
             return RoutingFields.of(answer);
+        } else if (message instanceof ClientMessage.Named named) {
+            return RoutingFields.of(named);
+        } else if (message instanceof ClientMessage.Unrouted unrouted) {
+            return RoutingFields.of(unrouted);
+        } else if (message instanceof ClientMessage.HostRequest request) {
+            return RoutingFields.of(request);
         }
         return ofMembers(message);
     }
@@ -266,6 +279,15 @@ public final class ClientCodec {
             }
             case ClientHead.LOCATED_FIELD_NUMBER -> {
                 return RoutingFields.readLocated(in);
+            }
+            case ClientHead.NAMED_FIELD_NUMBER -> {
+                return RoutingFields.readNamed(in, body);
+            }
+            case ClientHead.UNROUTED_FIELD_NUMBER -> {
+                return RoutingFields.readUnrouted(in);
+            }
+            case ClientHead.HOST_REQUEST_FIELD_NUMBER -> {
+                return RoutingFields.readHostRequest(in);
             }
             case ClientHead.OPERATE_FIELD_NUMBER -> {
                 return OperatorFields.readOperate(in);

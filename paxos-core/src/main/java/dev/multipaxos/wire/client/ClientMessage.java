@@ -309,6 +309,11 @@ public sealed interface ClientMessage {
         public Operate(Task task, int node, long slot) {
             this(1, task, node, slot, 0, 0, 0, 0);
         }
+
+        /** {@return a copy with another request id} */
+        public Operate withId(long other) {
+            return new Operate(other, task, node, slot, bytes, checksum, offset, maxBytes);
+        }
     }
 
     /**
@@ -370,12 +375,69 @@ public sealed interface ClientMessage {
      * @param leader the host that leads the group; 0 if the responding host does not know
      * @param mindsSessions whether the group runs on the responding host and its state machine is notified when a
      *     session ends
+     * @param denial why the authorizer has denied the lookup; empty if it has not. The response to a denied lookup has
+     *     the group id 0, whether or not the group exists
      */
-    record Located(long id, int group, List<Integer> hosts, Presence presence, int leader, boolean mindsSessions)
+    record Located(
+            long id,
+            int group,
+            List<Integer> hosts,
+            Presence presence,
+            int leader,
+            boolean mindsSessions,
+            String denial)
             implements ClientMessage {
         /** Makes an immutable copy of the list. */
         public Located {
             hosts = List.copyOf(hosts);
         }
+
+        /** Creates the response to a lookup that is permitted. */
+        public Located(long id, int group, List<Integer> hosts, Presence presence, int leader, boolean mindsSessions) {
+            this(id, group, hosts, presence, leader, mindsSessions, "");
+        }
     }
+
+    /**
+     * Wraps an operator's request to one of a host's groups. The response is either the usual response to the request,
+     * which may be wrapped in {@link Routed}, or {@link Unrouted}.
+     *
+     * @param group the group's name
+     * @param cluster the cluster id of the group, which a later group with the same name does not share; 0 to accept
+     *     any group with this name
+     * @param frame a {@link Describe} or {@link Operate} frame
+     */
+    record Named(String group, long cluster, Bytes frame) implements ClientMessage {}
+
+    /**
+     * Reports that a host did not pass a {@link Named} request to the group.
+     *
+     * @param id the request id
+     * @param unknown whether the host's copy of the catalog has no group with the name
+     * @param reason a human-readable explanation
+     * @param addresses the addresses of the hosts that may be able to respond
+     */
+    record Unrouted(long id, boolean unknown, String reason, List<String> addresses) implements ClientMessage {
+        /** Makes an immutable copy of the list. */
+        public Unrouted {
+            addresses = List.copyOf(addresses);
+        }
+    }
+
+    /** An admin operation of a host as a whole. */
+    enum HostTask {
+        /** Return a {@link GroupPage} of the groups whose ids are greater than {@code number}. */
+        LIST_GROUPS
+    }
+
+    /**
+     * An admin request to a host as a whole. The host responds with {@link Operated}.
+     *
+     * @param id the request id, chosen by the sender
+     * @param task the operation, which defines the meaning of the other components
+     * @param group the name of a group, or empty
+     * @param host the id of a host, or 0
+     * @param number a further argument, or 0
+     */
+    record HostRequest(long id, HostTask task, String group, int host, int number) implements ClientMessage {}
 }

@@ -5,6 +5,8 @@ import com.google.protobuf.Parser;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.wire.Body;
 import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.client.ClientMessage.HostTask;
 import dev.multipaxos.wire.client.ClientMessage.Presence;
 import dev.multipaxos.wire.peer.DecodedHeader;
 import dev.multipaxos.wire.proto.ClientProto;
@@ -16,6 +18,10 @@ final class RoutingFields {
     private static final Parser<ClientProto.Routed> ROUTED = HeaderFields.parser(ClientProto.Routed.parser());
     private static final Parser<ClientProto.Locate> LOCATE = HeaderFields.parser(ClientProto.Locate.parser());
     private static final Parser<ClientProto.Located> LOCATED = HeaderFields.parser(ClientProto.Located.parser());
+    private static final Parser<ClientProto.Named> NAMED = HeaderFields.parser(ClientProto.Named.parser());
+    private static final Parser<ClientProto.Unrouted> UNROUTED = HeaderFields.parser(ClientProto.Unrouted.parser());
+    private static final Parser<ClientProto.HostRequest> HOST_REQUEST =
+            HeaderFields.parser(ClientProto.HostRequest.parser());
 
     private RoutingFields() {}
 
@@ -52,6 +58,7 @@ final class RoutingFields {
                         .setPresence(presence)
                         .setLeader(answer.leader())
                         .setMindsSessions(answer.mindsSessions())
+                        .setDenial(answer.denial())
                         .build());
     }
 
@@ -85,6 +92,75 @@ final class RoutingFields {
                 answer.getHostsList(),
                 presence,
                 (int) HeaderFields.notNegative("the leader's id", answer.getLeader()),
-                answer.getMindsSessions());
+                answer.getMindsSessions(),
+                PeerText.oneLine(answer.getDenial()));
+    }
+
+    static DecodedHeader of(ClientMessage.Named named) {
+        return new DecodedHeader(
+                ClientHead.NAMED_FIELD_NUMBER,
+                ClientProto.Named.newBuilder()
+                        .setGroup(named.group())
+                        .setCluster(named.cluster())
+                        .setBodyBytes(named.frame().length())
+                        .build());
+    }
+
+    static ClientMessage readNamed(CodedInputStream in, Body body) throws IOException {
+        ClientProto.Named named = HeaderFields.readMessage(in, NAMED);
+        return new ClientMessage.Named(named.getGroup(), named.getCluster(), body.take(named.getBodyBytes()));
+    }
+
+    static DecodedHeader of(ClientMessage.Unrouted unrouted) {
+        return new DecodedHeader(
+                ClientHead.UNROUTED_FIELD_NUMBER,
+                ClientProto.Unrouted.newBuilder()
+                        .setId(unrouted.id())
+                        .setUnknown(unrouted.unknown())
+                        .setReason(unrouted.reason())
+                        .addAllAddresses(unrouted.addresses())
+                        .build());
+    }
+
+    static ClientMessage readUnrouted(CodedInputStream in) throws IOException {
+        ClientProto.Unrouted unrouted = HeaderFields.readMessage(in, UNROUTED);
+        if (unrouted.getAddressesCount() > Configuration.MEMBERS_MAX) {
+            throw HeaderFields.bad("more than " + Configuration.MEMBERS_MAX + " hosts");
+        }
+        return new ClientMessage.Unrouted(
+                unrouted.getId(), unrouted.getUnknown(), unrouted.getReason(), unrouted.getAddressesList());
+    }
+
+    static DecodedHeader of(ClientMessage.HostRequest request) {
+        return new DecodedHeader(
+                ClientHead.HOST_REQUEST_FIELD_NUMBER,
+                ClientProto.HostRequest.newBuilder()
+                        .setId(request.id())
+                        .setTask(toProto(request.task()))
+                        .setGroup(request.group())
+                        .setHost(request.host())
+                        .setNumber(request.number())
+                        .build());
+    }
+
+    static ClientMessage readHostRequest(CodedInputStream in) throws IOException {
+        ClientProto.HostRequest request = HeaderFields.readMessage(in, HOST_REQUEST);
+        for (HostTask task : HostTask.values()) {
+            if (toProto(task) == request.getTask()) {
+                return new ClientMessage.HostRequest(
+                        request.getId(),
+                        task,
+                        request.getGroup(),
+                        (int) HeaderFields.notNegative("a host", request.getHost()),
+                        (int) HeaderFields.notNegative("the argument of a request", request.getNumber()));
+            }
+        }
+        throw HeaderFields.unknownKind("task", request.getTaskValue());
+    }
+
+    private static ClientProto.HostTask toProto(HostTask task) {
+        return switch (task) {
+            case LIST_GROUPS -> ClientProto.HostTask.HOST_TASK_LIST_GROUPS;
+        };
     }
 }

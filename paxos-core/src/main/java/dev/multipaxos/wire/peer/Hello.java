@@ -140,8 +140,15 @@ public sealed interface Hello {
      * @param version the sender's {@link #PROTOCOL_VERSION}
      * @param cluster the expected cluster id, or 0 to accept any cluster
      * @param group the group id
+     * @param acceptsHosts whether a host may admit the client regardless of {@code group}. An operator sets this,
+     *     because it does not know whether an address belongs to a node or a host
      */
-    record Client(int version, long cluster, int group) implements Hello {}
+    record Client(int version, long cluster, int group, boolean acceptsHosts) implements Hello {
+        /** Creates a handshake that only the members of the given group accept. */
+        public Client(int version, long cluster, int group) {
+            this(version, cluster, group, false);
+        }
+    }
 
     /**
      * A member's rejection of a handshake. The connection is closed afterwards.

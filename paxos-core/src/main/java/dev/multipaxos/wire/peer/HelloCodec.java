@@ -69,7 +69,8 @@ public final class HelloCodec {
                     .setVersion(client.version())
                     .setClient(ClientGreeting.newBuilder()
                             .setCluster(client.cluster())
-                            .setGroup(client.group()))
+                            .setGroup(client.group())
+                            .setAcceptsHosts(client.acceptsHosts()))
                     .build();
         } else if (hello instanceof Hello.Refusal refusal) {
             return Greeting.newBuilder()
@@ -122,7 +123,8 @@ public final class HelloCodec {
                 new Hello.Client(
                         version,
                         greeting.getClient().getCluster(),
-                        HeaderFields.group(greeting.getClient().getGroup()));
+                        HeaderFields.group(greeting.getClient().getGroup()),
+                        greeting.getClient().getAcceptsHosts());
             case REFUSAL ->
                 new Hello.Refusal(
                         version, PeerText.oneLine(greeting.getRefusal().getReason()), exclusion(greeting.getRefusal()));

@@ -10,10 +10,10 @@ import dev.multipaxos.transport.netty.io.NettyVersion;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.transport.netty.server.AcceptedConnection;
 import dev.multipaxos.transport.netty.server.InboundConnections;
-import dev.multipaxos.transport.netty.server.OneShotRequest;
 import dev.multipaxos.transport.netty.server.Peer;
 import dev.multipaxos.transport.netty.server.PeerLink;
 import dev.multipaxos.transport.netty.server.RateLimitedWarnings;
+import dev.multipaxos.transport.netty.server.RequestLink;
 import dev.multipaxos.transport.netty.server.TransportState;
 import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.transport.netty.tls.ReconnectProbe;
@@ -63,7 +63,7 @@ public final class NettyTransport implements Transport {
     private final @Nullable Authorizer authorizer; // null if clients are unrestricted
     private final RateLimitedWarnings rateLimitedWarnings = new RateLimitedWarnings(LOG);
     private final ConcurrentHashMap<Integer, Peer> peers = new ConcurrentHashMap<>();
-    private final Set<OneShotRequest> pendingRequests =
+    private final Set<RequestLink> requestLinks =
             ConcurrentHashMap.newKeySet(); // elements are added only under the `sending` lock
 
     /**
@@ -309,18 +309,46 @@ public final class NettyTransport implements Transport {
      */
     @Override
     public void ask(String address, Bytes hello, Bytes question, Answer answer) {
+        openLink(address, hello, question, new LinkListener() {
+            @Override
+            public void onFrame(Bytes frame) {
+                answer.answered(frame);
+            }
+
+            @Override
+            public void onClosed(String why) {
+                answer.failed(why);
+            }
+        });
+    }
+
+    /**
+     * {@inheritDoc}
+     *
+     * @throws IllegalArgumentException if the address is malformed
+     * @throws IllegalStateException if the transport is not running
+     */
+    @Override
+    public Link openLink(String address, Bytes hello, LinkListener listener) {
+        return openLink(address, hello, null, listener);
+    }
+
+    private Link openLink(String address, Bytes hello, @Nullable Bytes onlyRequest, LinkListener listener) {
         HostPort remote = HostPort.parseRemote(address);
         PeerLink.Shared shared = transportState().links();
-        checkFrame(question, Bytes.EMPTY);
-        OneShotRequest asked =
-                new OneShotRequest(shared, remote, hello, question, frameBytesMax, answer, pendingRequests::remove);
+        if (onlyRequest != null) {
+            checkFrame(onlyRequest, Bytes.EMPTY);
+        }
+        RequestLink link =
+                new RequestLink(shared, remote, hello, onlyRequest, frameBytesMax, listener, requestLinks::remove);
         synchronized (sending) {
             if (closed) {
                 throw notRunning();
             }
-            pendingRequests.add(asked);
-            asked.ask();
+            requestLinks.add(link);
+            link.open();
         }
+        return link;
     }
 
     /**
@@ -462,7 +490,7 @@ public final class NettyTransport implements Transport {
         if (now != null) {
             now.listening().close().awaitUninterruptibly();
             peers.values().forEach(Peer::close);
-            pendingRequests.forEach(OneShotRequest::close);
+            requestLinks.forEach(RequestLink::close);
             now.close();
             transportState = null;
         }

@@ -1,7 +1,8 @@
 package dev.multipaxos.transport.netty.server;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.spi.Transport.Answer;
+import dev.multipaxos.spi.Transport.Link;
+import dev.multipaxos.spi.Transport.LinkListener;
 import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.HandshakeIdentity;
@@ -16,69 +17,77 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single request that a node sends to an address, acting as a client. If a name resolves to several addresses, each
- * is tried until one accepts the connection.
+ * A connection on which a node or an operator sends requests to an address, acting as a client. If a name resolves to
+ * several addresses, each is tried until one accepts the connection.
  *
  * <p>Owned by one event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
-public final class OneShotRequest {
+public final class RequestLink implements Link {
 
     private final PeerLink.Shared shared;
     private final HostPort to;
     private final Bytes hello;
-    private final Bytes body;
+    private final boolean isOneShot;
     private final int frameBytesMax;
-    private final Answer answer;
-    private final Consumer<OneShotRequest> onEnd;
+    private final LinkListener listener;
+    private final List<Bytes> unsent = new ArrayList<>();
+    private final Consumer<RequestLink> onEnd;
     private final EventLoop loop;
 
     private @Nullable InetSocketAddress first; // the first address that was tried
     private @Nullable Channel channel;
+    private @Nullable ChannelHandlerContext admitted; // set when the handshake is complete
     private @Nullable ScheduledFuture<?> limit;
     private boolean ended;
     private boolean withoutTls; // applies to the next attempt
 
     /**
-     * Creates the request without sending it.
+     * Creates the link without connecting.
      *
      * @param shared the resources shared with the peer connections
      * @param to the destination
      * @param hello the handshake message
-     * @param body the request frame
-     * @param frameBytesMax the maximum size of the response
-     * @param answer receives the outcome on the event loop
-     * @param onEnd is called just before the outcome is delivered
+     * @param request the only request, whose response closes the link; null for a link that stays open
+     * @param frameBytesMax the maximum size of a response
+     * @param listener is called on the event loop. It is not notified of the close that follows the only response
+     * @param onEnd is called just before the last call of the listener
      */
-    public OneShotRequest(
+    public RequestLink(
             PeerLink.Shared shared,
             HostPort to,
             Bytes hello,
-            Bytes body,
+            @Nullable Bytes request,
             int frameBytesMax,
-            Answer answer,
-            Consumer<OneShotRequest> onEnd) {
+            LinkListener listener,
+            Consumer<RequestLink> onEnd) {
         this.shared = shared;
         this.to = to;
         this.hello = hello;
-        this.body = body;
+        this.isOneShot = request != null;
+        if (request != null) {
+            unsent.add(request);
+        }
         this.frameBytesMax = frameBytesMax;
-        this.answer = answer;
+        this.listener = listener;
         this.onEnd = onEnd;
         this.loop = shared.loops().next();
     }
 
     /**
-     * Sends the request. The whole exchange is limited to the connect timeout plus the handshake timeout. May be called
-     * from any thread.
+     * Connects within the connect timeout plus the handshake timeout. If there is only one request, this limit includes
+     * its response. May be called from any thread.
      */
-    public void ask() {
+    public void open() {
         long millis = 2 * shared.options().handshakeDeadline().toMillis();
         loop.execute(() -> {
             limit = loop.schedule(() -> giveUp("no response within " + millis + " ms"), millis, TimeUnit.MILLISECONDS);
@@ -86,7 +95,30 @@ public final class OneShotRequest {
         });
     }
 
-    /** Fails the request because the transport is closing. May be called from any thread. */
+    @Override
+    public void send(Bytes frame) {
+        try {
+            loop.execute(() -> {
+                if (!ended) {
+                    unsent.add(frame);
+                    flush();
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            // The transport is closed, and has already notified the listener.
+        }
+    }
+
+    private void flush() {
+        ChannelHandlerContext context = admitted;
+        if (context != null) {
+            List<Bytes> frames = List.copyOf(unsent);
+            unsent.clear();
+            frames.forEach(frame -> Connection.send(context, Frame.DATA, frame));
+        }
+    }
+
+    /** Ends the link because the transport is closing. May be called from any thread. */
     public void close() {
         loop.execute(() -> giveUp("this node's transport was closed before a response arrived"));
     }
@@ -123,7 +155,7 @@ public final class OneShotRequest {
                 });
     }
 
-    /** Marks the request as complete. Returns whether it was still pending. */
+    /** Marks the link as closed. Returns whether it was still open. */
     private boolean end() {
         if (ended) {
             return false;
@@ -136,17 +168,17 @@ public final class OneShotRequest {
         return true;
     }
 
-    /** Fails the request. The caller is responsible for closing the connection. */
+    /** Reports a failure. The caller is responsible for closing the connection. */
     private void fail(String why) {
         if (end()) {
-            answer.failed(to + ": " + why);
+            listener.onClosed(to + ": " + why);
         }
     }
 
     private void giveUp(String why) {
         if (end()) {
             closeConnection();
-            answer.failed(to + ": " + why);
+            listener.onClosed(to + ": " + why);
         }
     }
 
@@ -157,7 +189,7 @@ public final class OneShotRequest {
         }
     }
 
-    /** The connection that carries the request. */
+    /** The connection that carries the requests. */
     private final class RequestConnection extends Connection {
 
         private final InetSocketAddress address;
@@ -208,7 +240,11 @@ public final class OneShotRequest {
             }
             admit(frameBytesMax);
             ping();
-            send(context, Frame.DATA, body);
+            admitted = context;
+            if (!isOneShot && limit != null) {
+                limit.cancel(false);
+            }
+            flush();
         }
 
         /** {@return the reason if the member's hello is a refusal, otherwise null} */
@@ -227,10 +263,13 @@ public final class OneShotRequest {
 
         @Override
         public void onData(Bytes frame) {
-            if (end()) {
+            if (ended) {
+                return;
+            } else if (isOneShot) {
+                end();
                 closeConnection();
-                answer.answered(frame);
             }
+            listener.onFrame(frame);
         }
 
         @Override

@@ -1,0 +1,207 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends an operator's requests for any number of groups over one connection per host. A host disconnects a client that
+ * has too many unsent responses, so requests wait in a queue while the expected responses exceed a window. Thread-safe.
+ */
+final class HostConnections {
+    /** Half of the default size of a host's queue for one client. */
+    private static final int WINDOW_BYTES = 4 << 20;
+
+    private static final int RESPONSE_BYTES_MIN = 4 << 10;
+
+    /** The maximum number of concurrent requests to a host if each request needs its own connection. */
+    private static final int ONE_SHOT_REQUESTS_MAX = 32;
+
+    /** No node serves this group, so only a host that supports operator requests admits the connection. */
+    private static final Bytes HELLO =
+            HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, 0, Integer.MAX_VALUE, true));
+
+    private record Request(long id, Bytes frame, int responseBytes, CompletableFuture<ClientMessage> response) {}
+
+    private final Transport transport;
+    private final Map<String, Connection> connections = new HashMap<>(); // guarded by this
+    private long lastId; // guarded by this
+
+    HostConnections(Transport transport) {
+        this.transport = transport;
+    }
+
+    /**
+     * Sends a request.
+     *
+     * @param request creates the request from its id
+     * @param responseBytes the expected size of the response
+     * @return the response. There is no timeout; the caller abandons the request by completing the future
+     */
+    CompletableFuture<ClientMessage> send(String address, LongFunction<ClientMessage> request, long responseBytes) {
+        CompletableFuture<ClientMessage> response = new CompletableFuture<>();
+        Connection connection;
+        long id;
+        synchronized (this) {
+            connection = connection(address);
+            id = ++lastId;
+            int least = connection.link == null ? WINDOW_BYTES / ONE_SHOT_REQUESTS_MAX : RESPONSE_BYTES_MIN;
+            int bytes = (int) Math.min(WINDOW_BYTES, Math.max(least, responseBytes));
+            connection.waiting.add(new Request(id, ClientCodec.frame(request.apply(id)), bytes, response));
+        }
+        CompletableFuture<?> unused = response.whenComplete((message, failure) -> connection.onEnded(id));
+        connection.sendWaiting();
+        return response;
+    }
+
+    private synchronized Connection connection(String address) {
+        Connection connection = connections.get(address);
+        if (connection == null) {
+            connection = new Connection(address);
+            connections.put(address, connection);
+            try {
+                connection.link = transport.openLink(address, HELLO, connection);
+            } catch (RuntimeException e) {
+                connections.remove(address);
+                throw e;
+            }
+        }
+        return connection;
+    }
+
+    /** The requests to one host. The fields are guarded by the enclosing instance. */
+    private final class Connection implements Transport.LinkListener {
+        private final String address;
+        private final ArrayDeque<Request> waiting = new ArrayDeque<>();
+        private final Map<Long, Request> sent = new HashMap<>();
+        private volatile Transport.@Nullable Link link;
+        private int expectedBytes;
+        private boolean isSending; // Prevents recursion when a request fails immediately.
+
+        Connection(String address) {
+            this.address = address;
+        }
+
+        void onEnded(long id) {
+            synchronized (HostConnections.this) {
+                Request request = sent.remove(id);
+                expectedBytes -= request == null ? 0 : request.responseBytes();
+            }
+            sendWaiting();
+        }
+
+        void sendWaiting() {
+            synchronized (HostConnections.this) {
+                if (isSending) {
+                    return;
+                }
+                isSending = true;
+            }
+            for (Request request = next(); request != null; request = next()) {
+                try {
+                    transmit(request);
+                } catch (RuntimeException e) {
+                    request.response().completeExceptionally(e);
+                }
+            }
+        }
+
+        private @Nullable Request next() {
+            synchronized (HostConnections.this) {
+                while (!waiting.isEmpty() && waiting.element().response().isDone()) {
+                    waiting.remove();
+                }
+                if (waiting.isEmpty() || expectedBytes + waiting.element().responseBytes() > WINDOW_BYTES) {
+                    isSending = false;
+                    return null;
+                }
+                Request request = waiting.remove();
+                sent.put(request.id(), request);
+                expectedBytes += request.responseBytes();
+                return request;
+            }
+        }
+
+        private void transmit(Request request) {
+            Transport.Link shared = link;
+            if (shared != null) {
+                shared.send(request.frame());
+                return;
+            }
+            transport.ask(address, HELLO, request.frame(), new Transport.Answer() {
+                @Override
+                public void answered(Bytes frame) {
+                    onFrame(frame);
+                    failed(address + ": it sent an unexpected response"); // No effect if the frame was the response.
+                }
+
+                @Override
+                public void failed(String why) {
+                    request.response().completeExceptionally(new PaxosException.Unavailable(why));
+                }
+            });
+        }
+
+        @Override
+        public void onFrame(Bytes frame) {
+            ClientMessage message;
+            try {
+                message = ClientCodec.decode(frame);
+                if (message instanceof ClientMessage.Routed routed) {
+                    message = ClientCodec.decode(routed.frame());
+                }
+            } catch (WireException e) {
+                failAll(address + ": its response cannot be read: " + e.getMessage());
+                return;
+            }
+            Request request;
+            synchronized (HostConnections.this) {
+                request = sent.get(requestId(message));
+            }
+            if (request != null) {
+                request.response().complete(message);
+            }
+        }
+
+        @Override
+        public void onClosed(String why) {
+            synchronized (HostConnections.this) {
+                connections.remove(address, this);
+            }
+            failAll(why);
+        }
+
+        private void failAll(String why) {
+            List<Request> failed;
+            synchronized (HostConnections.this) {
+                failed = new ArrayList<>(sent.values());
+                failed.addAll(waiting);
+                waiting.clear();
+            }
+            failed.forEach(request -> request.response().completeExceptionally(new PaxosException.Unavailable(why)));
+        }
+    }
+
+    /** {@return the id of the request that a message responds to; 0 for a notification} */
+    private static long requestId(ClientMessage message) {
+        if (message instanceof ClientMessage.Operated response) {
+            return response.id();
+        } else if (message instanceof ClientMessage.Description response) {
+            return response.id();
+        }
+        return message instanceof ClientMessage.Unrouted response ? response.id() : 0;
+    }
+}
