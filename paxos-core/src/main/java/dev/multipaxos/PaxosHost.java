@@ -193,6 +193,30 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
+     * Returns the status of this host's replica of a group, with the same parts as the status of a node. An idle group
+     * is not woken. The ids in the status are member ids: the id of the member's host, plus 10,000 for each move of the
+     * group up to the one that created the member.
+     *
+     * @param name the name of the group
+     * @return the status; null if this host has no replica of the group, or the replica is opening or has stopped
+     */
+    public @Nullable NodeStatus replicaStatus(String name) {
+        return runtime.replicaStatus(Objects.requireNonNull(name, "name"));
+    }
+
+    /**
+     * Checks which hosts can be stopped while the catalog and all groups keep serving, like {@link
+     * PaxosNode#checkStopSafety}. {@link StopSafety#ofHosts} states the rule. Idle groups are not woken.
+     *
+     * @param deadline how long each host has to respond; a host that does not respond counts as unavailable
+     * @return a future that completes with the result, or fails with {@link PaxosException.NodeStopped}
+     * @throws IllegalArgumentException if the deadline is not positive
+     */
+    public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
+        return runtime.checkStopSafety(deadline);
+    }
+
+    /**
      * Rewrites the files of this host that are in clear text or encrypted with an old key, so that the old keys can be
      * removed. The host reloads the keys, takes snapshots, deletes the old part of the journal regardless of {@link
      * Retention}, and re-encrypts the remaining snapshots. The host keeps serving commands meanwhile. {@code
@@ -212,7 +236,7 @@ public final class PaxosHost implements AutoCloseable {
     /**
      * Registers a meter for all groups of a type on this host, like {@link PaxosNode#addMeter}. Several threads call
      * the meter concurrently. Groups of all types share the journal, so an fsync belongs to no single type. The meter
-     * therefore receives no fsync events.
+     * therefore receives no fsync events; see {@link #addMeter(NodeMeter)}.
      *
      * @param type one of this host's types
      * @param meter the meter, which must not block
@@ -223,10 +247,30 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
+     * Registers a meter for the host as a whole. The meter receives the fsyncs of the journal, and the {@link
+     * NodeListener} events of the catalog: changes of its leader, of the set of hosts, of the connections to them and of
+     * the free disk space.
+     *
+     * @param meter the meter, which must not block
+     */
+    public void addMeter(NodeMeter meter) {
+        runtime.hostMeters().add(Objects.requireNonNull(meter, "meter"));
+    }
+
+    /**
+     * Unregisters a meter, if it is registered. The meter may still receive events that are already in progress.
+     *
+     * @param meter a meter that was passed to {@link #addMeter(NodeMeter)}
+     */
+    public void removeMeter(NodeMeter meter) {
+        runtime.hostMeters().remove(meter);
+    }
+
+    /**
      * Unregisters a meter, if it is registered. The meter may still receive events that are already in progress.
      *
      * @param type one of this host's types
-     * @param meter a meter that was passed to {@link #addMeter}
+     * @param meter a meter that was passed to {@link #addMeter(GroupType, NodeMeter)}
      */
     public void removeMeter(GroupType<?, ?, ?> type, NodeMeter meter) {
         check(type);

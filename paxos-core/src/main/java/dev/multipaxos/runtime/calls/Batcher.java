@@ -184,7 +184,7 @@ public final class Batcher {
         if (replica.isLeader()) {
             clock.lead(replica.chosenUpTo());
         } else if (replica.leader() != 0) {
-            clock.follow();
+            clock.follow(Math.max(replica.knownUpTo(), replica.top()), replica.slotOut() - 1);
         }
     }
 

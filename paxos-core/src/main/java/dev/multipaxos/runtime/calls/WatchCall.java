@@ -6,12 +6,12 @@ import dev.multipaxos.runtime.execution.Watches;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.NodeLog;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A watch on the local state machine. An exception from the watch's query or listener closes the watch, but does not
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * @param <T> the type of the watched value
  */
 public final class WatchCall<T> implements Watch, Watches.WatchedQuery, LoopEvent<CallEvents> {
-    private static final Logger LOG = LoggerFactory.getLogger(WatchCall.class);
+    private static final Logger LOG = NodeLog.of(WatchCall.class);
 
     private final Supplier<T> query;
     private final Consumer<? super T> listener;

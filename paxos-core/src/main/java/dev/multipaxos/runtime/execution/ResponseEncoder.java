@@ -3,12 +3,12 @@ package dev.multipaxos.runtime.execution;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.runtime.loop.NodeLog;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Encodes the state machine's results. If the codec fails, the command still counts as executed. The command's caller
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * @param <R> the result type
  */
 final class ResponseEncoder<R> {
-    private static final Logger LOG = LoggerFactory.getLogger(ResponseEncoder.class);
+    private static final Logger LOG = NodeLog.of(ResponseEncoder.class);
 
     // The marker was chosen at random. It is part of the replicated state, and must never change. Its first bytes are
     // neither valid text nor a valid encoding of a message field.

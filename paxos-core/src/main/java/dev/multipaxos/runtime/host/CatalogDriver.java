@@ -188,4 +188,9 @@ final class CatalogDriver implements PooledGroup {
     public Level level(Level wanted) {
         return wanted;
     }
+
+    @Override
+    public boolean admits(NodeLog.Warning warning) {
+        return host.warnings().admits("", warning);
+    }
 }

@@ -14,6 +14,7 @@ import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.TimeSource;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -26,8 +27,6 @@ final class GroupEnvironment implements Environment {
 
     /** The number is small because a host may run thousands of groups. */
     private static final int DIGEST_MARKS = 8;
-
-    private static final NodeListener NO_LISTENER = new NodeListener() {};
 
     private final HostLoop loop;
     private final HostedType<?, ?, ?> type;
@@ -66,7 +65,7 @@ final class GroupEnvironment implements Environment {
 
     @Override
     public NodeListener listener() {
-        return NO_LISTENER;
+        return type.listener();
     }
 
     @Override
@@ -82,9 +81,10 @@ final class GroupEnvironment implements Environment {
     /** A quiescent group reads its clock rarely, so the host detects pauses of the process for all groups. */
     @Override
     public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions) {
-        LogClock clock = new LogClock(
-                loop.parts().time()::currentTimeMillis, loop::runningMillis, logMillis, timerMillis, askSessions);
-        clock.readRarely();
+        TimeSource time = loop.parts().time();
+        LogClock clock =
+                new LogClock(time::currentTimeMillis, loop::runningMillis, logMillis, timerMillis, askSessions);
+        clock.readRarely(() -> time.nanoTime() / 1_000_000);
         return clock;
     }
 

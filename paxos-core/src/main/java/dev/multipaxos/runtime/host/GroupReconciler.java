@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -14,8 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * Opens and deletes groups so that this host matches the catalog. The catalog is the replicated list of all groups and
@@ -23,7 +22,7 @@ import org.slf4j.event.Level;
  */
 final class GroupReconciler {
 
-    private static final Logger LOG = LoggerFactory.getLogger(GroupReconciler.class);
+    private static final Logger LOG = NodeLog.of(GroupReconciler.class);
 
     /**
      * The maximum number of groups that move to this host at the same time. A move that takes longer than {@code
@@ -126,8 +125,9 @@ final class GroupReconciler {
                 throw new IllegalStateException(missing);
             }
             // When the catalog placed the group here, it did not yet know which types this host was last started with.
-            LOG.atLevel(host.herald().level(Level.WARN))
-                    .log("{}, or move the group. The group is not running on this host", missing);
+            NodeLog.inContext(
+                    host.warnings().context(entry.name()),
+                    () -> LOG.warn("{}, or move the group. The group is not running on this host", missing));
             return;
         }
         HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, type, entry, own);

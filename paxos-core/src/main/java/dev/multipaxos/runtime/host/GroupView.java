@@ -3,9 +3,11 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The state of a group that other threads can read directly. Only the loop changes it. */
@@ -16,13 +18,37 @@ final class GroupView {
     private volatile long chosenUpTo;
     private volatile long behindSlots;
     private volatile long slotsPerSecond;
+    private final long createdNanos;
+    private final boolean isRecovered;
+    private volatile long movedNanos;
+    private volatile int lagSeconds;
+    private long executedUpTo;
+    private long awaitedSlot; // The lag is measured as the time that it takes to execute this slot.
+    private int awaitedSeconds;
     private long countedUpTo;
     private long triedNanos;
     private boolean reportedLeaderless; // Whether the listener was notified that there is no leader.
     private int transferAttempts; // The number of leadership transfers attempted under the current leader.
 
-    GroupView(long nowNanos) {
+    GroupView(long nowNanos, boolean isRecovered) {
         this.sinceNanos = nowNanos;
+        this.createdNanos = nowNanos;
+        this.movedNanos = nowNanos;
+        this.isRecovered = isRecovered;
+    }
+
+    void beginMove(long nowNanos) {
+        movedNanos = nowNanos;
+    }
+
+    GroupSample sample(GroupStatus status, GroupEntry entry, long nowNanos) {
+        return new GroupSample(
+                status,
+                entry,
+                status.behindSlots() == 0 ? 0 : lagSeconds,
+                TimeUnit.NANOSECONDS.toSeconds(nowNanos - createdNanos),
+                TimeUnit.NANOSECONDS.toSeconds(nowNanos - movedNanos),
+                isRecovered);
     }
 
     void opened(long upTo, long nowNanos) {
@@ -39,7 +65,8 @@ final class GroupView {
             reportedLeaderless = false;
             transferAttempts = 0;
         }
-        long behind = replica.knownUpTo() - (replica.slotOut() - 1);
+        executedUpTo = replica.slotOut() - 1;
+        long behind = replica.knownUpTo() - executedUpTo;
         if (chosenUpTo != replica.chosenUpTo() || behindSlots != behind) {
             chosenUpTo = replica.chosenUpTo();
             behindSlots = behind;
@@ -55,8 +82,15 @@ final class GroupView {
         return leader;
     }
 
-    /** Updates the rate of chosen slots. It is called once a second. */
+    /** Updates the rate of chosen slots and the lag. It is called once a second. */
     void count() {
+        if (executedUpTo < awaitedSlot) {
+            lagSeconds = Math.max(lagSeconds, ++awaitedSeconds);
+        } else if (behindSlots != 0 || lagSeconds != 0) {
+            lagSeconds = behindSlots == 0 ? 0 : awaitedSeconds;
+            awaitedSlot = executedUpTo + behindSlots;
+            awaitedSeconds = 0;
+        }
         if (slotsPerSecond != 0 || chosenUpTo != countedUpTo) {
             slotsPerSecond = chosenUpTo - countedUpTo;
             countedUpTo = chosenUpTo;

@@ -1,8 +1,11 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.HostStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.ReplacedJar;
+import dev.multipaxos.runtime.host.monitor.GroupSample;
+import dev.multipaxos.runtime.host.monitor.HostMonitor;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.LoopEvent;
@@ -19,6 +22,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * the mailbox and lets every group with new input process that input. The loop then pushes the output of all groups
  * together, with one handoff to the disk, one handoff to the state machines, and one network flush.
  */
-final class HostLoop implements Job {
+final class HostLoop implements Job, HostMonitor.Source {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostLoop.class);
 
@@ -55,6 +59,7 @@ final class HostLoop implements Job {
     private final CatalogDriver catalog;
     private final LeaderBalancer leaderBalancer;
     private final Clients clients;
+    private final HostMonitor monitor;
     private final ConditionWaiters conditionWaiters = new ConditionWaiters();
 
     private final long tickNanos;
@@ -94,6 +99,14 @@ final class HostLoop implements Job {
         this.catalog = new CatalogDriver(this, parts);
         this.clients = new Clients(parts, groupReconciler);
         this.leaderBalancer = new LeaderBalancer(parts, peers);
+        this.monitor = new HostMonitor(
+                this,
+                parts.catalogNode(),
+                parts.journal(),
+                parts.storage(),
+                parts.requestBudget(),
+                parts.mailbox(),
+                parts.time());
     }
 
     @Override
@@ -170,6 +183,9 @@ final class HostLoop implements Job {
                                         * parts.timing().electionTimeout().toNanos());
         isDiskHealthy = peers.isAble() && space.level() == DiskSpace.Level.PLENTY;
         catalog.runChecks();
+        NodeLog.setLogContext(null);
+        parts.warnings().logIfDue();
+        monitor.onHeartbeat(nowNanos, applyBytes, parts.callbacks()::execute);
         if (space.level() != spaceLevel || isSpaceLevelDisputed) {
             spaceLevel = space.level();
             isSpaceLevelDisputed = false;
@@ -312,6 +328,36 @@ final class HostLoop implements Job {
         return conditionWaiters;
     }
 
+    // ---- status, for any thread
+
+    HostMonitor monitor() {
+        return monitor;
+    }
+
+    HostStatus status() {
+        return monitor.status();
+    }
+
+    @Override
+    public void forEachGroup(Consumer<GroupSample> action) {
+        groupReconciler.all().forEach(group -> action.accept(group.sample()));
+    }
+
+    @Override
+    public List<Integer> inTouch() {
+        return peers.inTouch();
+    }
+
+    @Override
+    public List<String> placementProblems() {
+        return List.of();
+    }
+
+    @Override
+    public int applyThreads() {
+        return WorkerPools.APPLY_THREADS;
+    }
+
     // ---- shutdown
 
     /**
@@ -334,8 +380,8 @@ final class HostLoop implements Job {
     }
 
     /** {@return why the host stopped; null while it is running} Any thread may call this. */
-    @Nullable
-    StopReason stopReason() {
+    @Override
+    public @Nullable StopReason stopReason() {
         return ending.get();
     }
 
@@ -352,12 +398,13 @@ final class HostLoop implements Job {
         } catch (RuntimeException e) {
             LOG.error("host {}: the transport could not be closed", parts.self(), e);
         } finally {
+            parts.warnings().close();
             parts.writes().finish();
             parts.workerPools().all().forEach(WorkerPool::finish);
         }
         parts.callbacks().execute(() -> {
             if (cause != null) {
-                parts.herald().dispatch(listener -> listener.stopped(cause));
+                parts.herald().dispatchLast(listener -> listener.stopped(cause));
             }
             parts.herald().finish();
             parts.callbacks().finish();

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.HostListener;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.calls.Callbacks;
@@ -7,7 +8,9 @@ import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
+import dev.multipaxos.runtime.host.monitor.GroupWarnings;
 import dev.multipaxos.runtime.journal.SharedWrites;
+import dev.multipaxos.runtime.loop.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -33,7 +36,8 @@ record HostParts(
         NodeRuntime<CatalogCommand, Answer> catalogRuntime,
         RequestBudget requestBudget,
         Callbacks callbacks,
-        HostListenerDispatcher herald) {
+        ListenerQueue<HostListener> herald,
+        GroupWarnings warnings) {
 
     GroupRuntime<CatalogCommand, Answer> catalogNode() {
         return catalogRuntime.group();

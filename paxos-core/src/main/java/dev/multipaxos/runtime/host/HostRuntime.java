@@ -1,22 +1,25 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.Limits;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.StopSafety;
 import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.calls.StatusText;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
+import dev.multipaxos.runtime.host.monitor.GroupWarnings;
 import dev.multipaxos.runtime.journal.JournalWrites;
 import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.BatchQueue;
+import dev.multipaxos.runtime.loop.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeSettings;
@@ -32,17 +35,16 @@ import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +57,7 @@ import org.slf4j.LoggerFactory;
 public final class HostRuntime {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostRuntime.class);
+    private static final int QUEUED_EVENTS_MAX = 100_000;
 
     private final HostParts parts;
     private final HostLoop loop;
@@ -171,6 +174,7 @@ public final class HostRuntime {
                 settings.retention(),
                 () -> mailbox.add(loop -> loop.catalog().onSweep()),
                 time);
+        GroupWarnings warnings = new GroupWarnings(completed.node(), time);
         return new HostParts(
                 settings,
                 limits,
@@ -185,7 +189,9 @@ public final class HostRuntime {
                 node,
                 new RequestBudget(limits.pendingCalls(), limits.pendingBytes()),
                 new Callbacks(workerPools.apply(), workerPools.smallSnapshots()),
-                new HostListenerDispatcher(completed.node(), settings.listener(), time));
+                new ListenerQueue<>(
+                        "host", completed.node(), settings.listener(), QUEUED_EVENTS_MAX, warnings.context("")),
+                warnings);
     }
 
     private void run() {
@@ -234,44 +240,31 @@ public final class HostRuntime {
     }
 
     public HostStatus status() {
-        NodeStatus node = parts.catalogNode().status();
-        StopReason why = loop.stopReason();
-        List<GroupStatus> all = groups().stream().map(HostedGroup::status).toList();
-        return new HostStatus(
-                parts.self(),
-                node.membership().members(),
-                loop.peers().inTouch(),
-                node.leader(),
-                all.size(),
-                count(all, group -> group.leader() == parts.self()),
-                count(all, group -> group.state() == GroupStatus.State.RESTING),
-                count(all, group -> group.state() == GroupStatus.State.OPENING),
-                count(all, group -> group.state() == GroupStatus.State.STOPPED),
-                count(all, GroupStatus::moving),
-                count(all, group -> !group.leaderless().isZero()),
-                all.stream()
-                        .map(GroupStatus::leaderless)
-                        .max(Comparator.naturalOrder())
-                        .orElse(Duration.ZERO),
-                all.stream()
-                        .filter(group -> group.executing().toSeconds() > 0)
-                        .map(GroupStatus::name)
-                        .sorted()
-                        .toList(),
-                parts.requestBudget().count(),
-                parts.journal().space(),
-                why == null,
-                why == null ? null : why.cause(),
-                node.security());
+        return loop.status();
+    }
+
+    /** {@return the meters that receive the journal's fsyncs and the events of the catalog} */
+    public Meters hostMeters() {
+        return loop.monitor().meters();
+    }
+
+    /** {@return the status of this host's replica of a group; null unless the replica is running} */
+    public @Nullable NodeStatus replicaStatus(String name) {
+        GroupEntry entry = parts.catalog().group(name);
+        HostedGroup<?, ?, ?> group =
+                entry == null ? null : loop.groupReconciler().get(entry.id());
+        return group == null ? null : group.nodeStatus();
+    }
+
+    /** Implements {@link dev.multipaxos.PaxosHost#checkStopSafety}. */
+    public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
+        return parts.catalogRuntime()
+                .survey(deadline, StatusText::readHost, this::status, StopSafety::ofHosts, parts.callbacks());
     }
 
     /** Implements {@link dev.multipaxos.PaxosHost#finishKeyRotation}. */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
         return parts.catalogRuntime().finishKeyRotation(deadline);
-    }
-
-    private static int count(List<GroupStatus> all, Predicate<GroupStatus> which) {
-        return (int) all.stream().filter(which).count();
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.Limits;
+import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
@@ -10,6 +11,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
+import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.GroupBudget;
 import dev.multipaxos.runtime.loop.NodeLog;
@@ -89,7 +91,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                 entry.name(),
                 callsMax(limits),
                 Math.max(limits.frameBytes(), limits.pendingBytes() / SHARE));
-        this.view = new GroupView(loop.nowNanos());
+        this.view = new GroupView(loop.nowNanos(), host.journal().has(own.number()));
     }
 
     // ---- any thread
@@ -121,6 +123,16 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                         ? GroupStatus.State.OPENING
                         : place.isAwake() ? GroupStatus.State.AWAKE : GroupStatus.State.RESTING;
         return view.status(entry, state, nowNanos, now == null ? 0 : now.work().executingNanos(nowNanos), failure);
+    }
+
+    GroupSample sample() {
+        return view.sample(status(), entry, host.time().nanoTime());
+    }
+
+    /** {@return the status of the group's replica; null unless the replica is running} The group is not woken. */
+    public @Nullable NodeStatus nodeStatus() {
+        Running now = running;
+        return now == null ? null : now.node().status();
     }
 
     Placement own() {
@@ -163,7 +175,12 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
 
     @Override
     public Level level(Level wanted) {
-        return host.herald().level(wanted);
+        return wanted.toInt() >= Level.WARN.toInt() ? wanted : Level.DEBUG;
+    }
+
+    @Override
+    public boolean admits(NodeLog.Warning warning) {
+        return host.warnings().admits(entry.name(), warning);
     }
 
     @Override
@@ -251,6 +268,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
 
     /** Handles a change to the group's catalog entry. */
     void follow(GroupEntry now) {
+        if (now.isMoving()
+                && (!entry.isMoving() || now.newest().number() != entry.newest().number())) {
+            view.beginMove(loop.nowNanos());
+        }
         entry = now;
         Running run = running;
         if (run != null) {

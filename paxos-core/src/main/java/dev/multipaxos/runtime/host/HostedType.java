@@ -4,6 +4,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
+import dev.multipaxos.NodeListener;
 import dev.multipaxos.Retention;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
@@ -21,6 +22,7 @@ import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
 import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.runtime.loop.ListenerDispatcher;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
@@ -85,6 +87,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     private final HostParts host;
     private final GroupType<S, C, R> type;
     private final Meters meters;
+    private final NodeListener listener;
     private final Limits limits;
     private final Retention retention;
     private final String cluster;
@@ -97,6 +100,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         this.host = host;
         this.type = type;
         this.meters = new Meters(host.self(), host.time());
+        this.listener = ListenerDispatcher.toMeters(host.self(), meters);
         this.limits = host.limits().withAlpha(ALPHA).withRing(4 * ALPHA);
         this.retention = host.settings().nodeRetention();
         this.cluster = Long.toHexString(host.catalogNode().identity().cluster());
@@ -104,6 +108,11 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
 
     GroupType<S, C, R> type() {
         return type;
+    }
+
+    /** {@return the listener that passes the events of all groups of this type to the meters} */
+    NodeListener listener() {
+        return listener;
     }
 
     Meters meters() {

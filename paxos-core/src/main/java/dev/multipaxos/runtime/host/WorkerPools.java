@@ -30,6 +30,9 @@ record WorkerPools(
         WorkerPool smallSnapshots,
         WorkerPool largeSnapshots) {
 
+    static final int APPLY_THREADS =
+            Math.max(2, Math.min(16, Runtime.getRuntime().availableProcessors()));
+
     /**
      * Creates the pools. A hanging apply thread keeps the data directory locked only if it might access stored data: it
      * is opening a group or restoring a snapshot, or some state machine has its own store.
@@ -65,10 +68,10 @@ record WorkerPools(
 
     /** {@return the threads, not started} */
     List<Thread> threads(int host, Consumer<Throwable> failed) {
-        int many = Math.max(2, Math.min(16, Runtime.getRuntime().availableProcessors()));
+
         List<Thread> threads = new ArrayList<>();
         for (WorkerPool workerPool : all()) {
-            int count = workerPool.equals(apply) ? many : workerPool.equals(check) ? 2 : 1;
+            int count = workerPool.equals(apply) ? APPLY_THREADS : workerPool.equals(check) ? 2 : 1;
             for (int i = 1; i <= count; i++) {
                 String name = "paxos-" + host + "-" + workerPool.name() + (count == 1 ? "" : "-" + i);
                 Thread thread = new NodeThread(name, workerPool, failed);

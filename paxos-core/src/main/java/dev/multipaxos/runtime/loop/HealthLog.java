@@ -1,7 +1,10 @@
 package dev.multipaxos.runtime.loop;
 
 import dev.multipaxos.NodeHealth;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -9,8 +12,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Logs why a node is not ready: first after a grace period, and then once a minute. Also logs warnings about
- * certificates and keys: first when a problem appears, and then once an hour. Owned by the event loop.
+ * Logs why a node or a host is not ready: first after a grace period, and then once a minute. Also logs warnings about
+ * certificates and keys: first when a problem appears, and then once an hour. The warnings that only hosts have share
+ * one line, which is logged when a new kind of problem has outlasted the grace period, and then every ten minutes. Owned
+ * by the event loop.
  */
 public final class HealthLog {
     private static final Logger LOG = NodeLog.of(HealthLog.class);
@@ -21,16 +26,36 @@ public final class HealthLog {
     private static final long AGAIN_NANOS = 60 * CHECK_INTERVAL_NANOS;
     private static final long WARN_AGAIN_NANOS = 60 * AGAIN_NANOS;
 
-    private final int node;
+    private static final long HOST_AGAIN_NANOS = 10 * AGAIN_NANOS;
+
+    /** The health of a host is checked less often, because each check inspects all groups. */
+    private static final long HOST_CHECK_INTERVAL_NANOS = 5 * CHECK_INTERVAL_NANOS;
+
+    private final String subject;
+    private final long intervalNanos;
     private final Supplier<NodeHealth> health;
     private long lastCheckNanos;
     private long lastLoggedNanos; // the time of the last warning, or of the last check that needed no warning
     private boolean hasComplained;
     private Set<NodeHealth.Reason> warnedOf = Set.of();
     private long warnedNanos;
+    private final Map<NodeHealth.Reason, Long> seenSinceNanos = new EnumMap<>(NodeHealth.Reason.class);
+    private final Set<NodeHealth.Reason> reported = EnumSet.noneOf(NodeHealth.Reason.class);
+    private boolean hasReported;
+    private long reportedNanos;
 
     public HealthLog(int node, Supplier<NodeHealth> health, long nowNanos) {
-        this.node = node;
+        this("node " + node, CHECK_INTERVAL_NANOS, health, nowNanos);
+    }
+
+    /** {@return the health log of a host} */
+    public static HealthLog ofHost(int host, Supplier<NodeHealth> health, long nowNanos) {
+        return new HealthLog("host " + host, HOST_CHECK_INTERVAL_NANOS, health, nowNanos);
+    }
+
+    private HealthLog(String subject, long intervalNanos, Supplier<NodeHealth> health, long nowNanos) {
+        this.subject = subject;
+        this.intervalNanos = intervalNanos;
         this.health = health;
         this.lastCheckNanos = nowNanos;
         this.lastLoggedNanos = nowNanos;
@@ -56,13 +81,41 @@ public final class HealthLog {
             return List.of();
         }
         warnedNanos = nowNanos;
-        return problems.stream().map(problem -> "node " + node + ": " + problem).toList();
+        return problems.stream().map(problem -> subject + ": " + problem).toList();
+    }
+
+    private void logHostWarnings(NodeHealth now, long nowNanos) {
+        if (!now.isReady()) {
+            seenSinceNanos.clear(); // The line that says why the host is not ready gives the cause of its warnings too.
+            return;
+        }
+        List<NodeHealth.Problem> problems = now.problems().stream()
+                .filter(problem -> problem.reason().isHostOnly())
+                .toList();
+        problems.forEach(problem -> seenSinceNanos.putIfAbsent(problem.reason(), nowNanos));
+        seenSinceNanos.keySet().removeIf(reason -> !now.has(reason));
+        reported.retainAll(seenSinceNanos.keySet());
+        boolean isDue = seenSinceNanos.entrySet().stream()
+                .filter(seen -> nowNanos - seen.getValue() >= GRACE_NANOS)
+                .anyMatch(seen -> !reported.contains(seen.getKey()) || nowNanos - reportedNanos >= HOST_AGAIN_NANOS);
+        if (isDue) {
+            reported.addAll(seenSinceNanos.keySet());
+            reportedNanos = nowNanos;
+            hasReported = true;
+            LOG.warn(
+                    "{}: {}",
+                    subject,
+                    problems.stream().map(NodeHealth.Problem::toString).collect(Collectors.joining("; ")));
+        } else if (hasReported && problems.isEmpty()) {
+            hasReported = false;
+            LOG.info("{}: all hosts are reachable and all groups are healthy again", subject);
+        }
     }
 
     /** {@return the line to log; null if there is none} */
     @Nullable
     String nextLine(long nowNanos) {
-        if (nowNanos - lastCheckNanos < CHECK_INTERVAL_NANOS) {
+        if (nowNanos - lastCheckNanos < intervalNanos) {
             return null;
         }
         lastCheckNanos = nowNanos;
@@ -73,9 +126,10 @@ public final class HealthLog {
                                 .toList(),
                         nowNanos)
                 .forEach(LOG::warn);
+        logHostWarnings(now, nowNanos);
         if (now.isReady() && hasComplained) {
             hasComplained = false;
-            return "node " + node + " is ready again";
+            return subject + " is ready again";
         } else if (now.isReady()
                 || !now.isLive()
                 // the code that waits for the initial members logs its own message
@@ -87,7 +141,7 @@ public final class HealthLog {
         }
         lastLoggedNanos = nowNanos;
         hasComplained = true;
-        return "node " + node + " is not ready: "
+        return subject + " is not ready: "
                 + now.problems().stream()
                         .filter(problem -> problem.reason().keepsFromWork())
                         .map(NodeHealth.Problem::toString)

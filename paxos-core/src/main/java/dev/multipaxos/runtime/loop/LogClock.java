@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -79,7 +80,13 @@ public final class LogClock {
     private long aheadSinceLogMillis; // the log time at that moment
     private long renewed = NEVER; // the monotonic time at which the last renewal began
     private ClockSkew skew = ClockSkew.NEAR;
-    private boolean isReadRarely;
+    private boolean hasWarned; // whether the current skew was logged as a warning
+    private @Nullable LongSupplier uncappedMillis; // null unless the clock is read rarely
+    private long uncappedAt; // the monotonic time of the last reading, including pauses
+    private long pausedMillis; // how much of log time's lag behind the wall clock comes from pauses of this process
+    // No slot after horizonSlot was known at horizonMillis, so such slots cannot have much older timestamps.
+    private long horizonSlot = -1;
+    private long horizonMillis;
     private long pauses;
 
     /**
@@ -106,16 +113,20 @@ public final class LogClock {
         this.readAt = monotonicMillis.getAsLong();
         this.wall = wallMillis.getAsLong();
         this.time = wall;
+        this.horizonMillis = wall;
         this.lastLeaderMillis = logMillis.getAsLong();
         this.unset = wall < Math.max(lastLeaderMillis, UNSET_MILLIS);
     }
 
     /**
      * Allows hours to pass between two readings. The supplied monotonic clock must itself exclude the periods in which
-     * the process was suspended.
+     * the process was paused.
+     *
+     * @param withPauses a monotonic clock, in milliseconds, that includes those periods
      */
-    public void readRarely() {
-        isReadRarely = true;
+    public void readRarely(LongSupplier withPauses) {
+        uncappedMillis = withPauses;
+        uncappedAt = withPauses.getAsLong();
     }
 
     /**
@@ -152,7 +163,12 @@ public final class LogClock {
         // Cap the elapsed time. A longer gap means that the node was paused and received no client messages, so the gap
         // must not count toward session expiry.
         long elapsed = now - readAt;
-        long passed = isReadRarely ? elapsed : Math.min(elapsed, NEAR_MILLIS);
+        long passed = uncappedMillis != null ? elapsed : Math.min(elapsed, NEAR_MILLIS);
+        long uncappedElapsed = elapsed;
+        if (uncappedMillis != null) {
+            uncappedElapsed = uncappedMillis.getAsLong() - uncappedAt;
+            uncappedAt += uncappedElapsed;
+        }
         readAt = now;
         long wallBefore = wall;
         wall = wallMillis.getAsLong();
@@ -165,26 +181,47 @@ public final class LogClock {
             time = Math.max(time - uncorrected / 10, Math.min(wall, time + uncorrected / 100));
             uncorrected = 0;
         }
+        pausedMillis = Math.max(0, Math.min(pausedMillis + uncappedElapsed - passed, wall - time));
     }
 
     /**
      * Updates this clock while another member leads. If the leader's timestamps stay far behind this clock, this clock
      * is set back to the leader's time.
+     *
+     * <p>A timestamp also looks old if this member executes its slot late, or reads the clocks long after executing it.
+     * A timestamp is therefore compared with the last time at which its slot was still unknown, not with the present.
+     *
+     * @param knownUpTo the last slot that this member knows to exist
+     * @param executedUpTo the last slot that it has executed
      */
-    public void follow() {
+    public void follow(long knownUpTo, long executedUpTo) {
         long log = logMillis.getAsLong();
+        boolean isPastHorizon = executedUpTo > horizonSlot;
+        boolean isTooOld = log <= horizonMillis - NEAR_MILLIS;
+        if (isPastHorizon || knownUpTo <= horizonSlot) {
+            horizonSlot = knownUpTo;
+            horizonMillis = time;
+        }
         if (log == lastLeaderMillis) {
             return;
         }
         lastLeaderMillis = log;
-        if (log > time - NEAR_MILLIS) {
+        if (log > time - NEAR_MILLIS || (isPastHorizon && !isTooOld)) {
             time = Math.max(time, log);
             aheadSince = NEVER;
-        } else if (aheadSince == NEVER || isCatchingUp(log)) { // this may be an old slot that was learned late
+        } else if (isPastHorizon) {
+            distrust(log);
+        }
+    }
+
+    /** Handles a timestamp that is too old for its slot. This clock adopts such timestamps once they persist. */
+    private void distrust(long log) {
+        if (aheadSince == NEVER || isCatchingUp(log)) { // this may be an old slot that was learned late
             aheadSince = readAt;
             aheadSinceLogMillis = log;
         } else if (readAt - aheadSince > NEAR_MILLIS) {
             time = log;
+            horizonMillis = log;
         }
     }
 
@@ -194,7 +231,8 @@ public final class LogClock {
      * if this clock adopted an old timestamp there, a new timestamp might never arrive to correct the clock.
      */
     private boolean isCatchingUp(long log) {
-        return isReadRarely && Math.abs((log - aheadSinceLogMillis) - (readAt - aheadSince)) > NEAR_MILLIS / 2;
+        return uncappedMillis != null
+                && Math.abs((log - aheadSinceLogMillis) - (readAt - aheadSince)) > NEAR_MILLIS / 2;
     }
 
     /** Updates this clock while this node is the leader. All slots up to {@code chosenUpTo} are chosen. */
@@ -205,6 +243,8 @@ public final class LogClock {
         if (used != SessionRefresh.NONE) {
             time = Math.max(time, Math.min(wall, used + REACH_MILLIS));
         }
+        horizonSlot = chosenUpTo;
+        horizonMillis = time;
         notice(skew(wall - time));
         unset &= skew != ClockSkew.NEAR || wall < UNSET_MILLIS;
         if (skew == ClockSkew.AHEAD && (renewed == NEVER || readAt - renewed >= PACE_MILLIS)) {
@@ -255,10 +295,17 @@ public final class LogClock {
     }
 
     private void notice(ClockSkew now) {
-        if (now == skew) {
+        // If a pause explains the difference, the wall clock agrees with the monotonic clock and needs no warning.
+        boolean isWrong = now != ClockSkew.NEAR && (now != ClockSkew.AHEAD || wall - time - pausedMillis > NEAR_MILLIS);
+        if (now == skew && (hasWarned || !isWrong)) {
             return;
         }
         skew = now;
+        hasWarned = isWrong;
+        if (now == ClockSkew.AHEAD && !isWrong) {
+            LOG.info("log time is catching up with the {} ms for which this process was paused", pausedMillis);
+            return;
+        }
         Instant clock = Instant.ofEpochMilli(wall);
         Instant log = Instant.ofEpochMilli(time);
         switch (now) {

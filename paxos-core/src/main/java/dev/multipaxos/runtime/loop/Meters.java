@@ -110,6 +110,11 @@ public final class Meters {
         }
     }
 
+    /** {@return whether {@link #reportFsyncs} has anything to report} */
+    public boolean hasFsyncs() {
+        return !all.isEmpty() && !forces.isEmpty();
+    }
+
     /** Starts measuring the execution of a slot. Returns null if it is not measured. */
     public @Nullable Begun apply() {
         return begin(jfrEvents.apply());

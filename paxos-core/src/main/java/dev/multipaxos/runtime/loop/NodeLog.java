@@ -28,7 +28,25 @@ public final class NodeLog extends LegacyAbstractLogger {
 
         /** {@return the level to use for a line that a standalone node would log at the given level} */
         Level level(Level wanted);
+
+        /** {@return whether a warning or error is logged at its level} Otherwise it is logged at level DEBUG. */
+        default boolean admits(Warning warning) {
+            return true;
+        }
     }
+
+    /**
+     * A line at level WARN or ERROR.
+     *
+     * @param pattern the message before its arguments were inserted
+     * @param message the complete message, including the group's prefix
+     */
+    public record Warning(
+            Logger log,
+            Level level,
+            String pattern,
+            String message,
+            @Nullable Throwable cause) {}
 
     private static final long serialVersionUID = 1;
     private static final ThreadLocal<@Nullable GroupLogContext> LOG_CONTEXT = new ThreadLocal<>();
@@ -50,6 +68,17 @@ public final class NodeLog extends LegacyAbstractLogger {
         LOG_CONTEXT.set(logContext);
     }
 
+    /** Runs an action in a context, or in the current context if the given one is null. */
+    public static void inContext(@Nullable GroupLogContext logContext, Runnable action) {
+        GroupLogContext before = LOG_CONTEXT.get();
+        LOG_CONTEXT.set(logContext == null ? before : logContext);
+        try {
+            action.run();
+        } finally {
+            LOG_CONTEXT.set(before);
+        }
+    }
+
     @Override
     protected void handleNormalizedLoggingCall(
             Level level,
@@ -62,14 +91,20 @@ public final class NodeLog extends LegacyAbstractLogger {
         if (!log.isEnabledForLevel(used)) {
             return;
         }
-        LoggingEventBuilder line = log.atLevel(used).setCause(cause);
-        if (line instanceof CallerBoundaryAware located) {
-            located.setCallerBoundary(getFullyQualifiedCallerName());
-        }
+
         // A group's name may contain braces, so it cannot be part of the pattern.
         String prefix = logContext == null ? "" : logContext.prefix();
         String formatted = MessageFormatter.basicArrayFormat(pattern, arguments);
         String message = PeerText.oneLine(prefix + formatted);
+        if (logContext != null
+                && used.toInt() >= Level.WARN.toInt()
+                && !logContext.admits(new Warning(log, used, pattern, message, cause))) {
+            used = Level.DEBUG;
+        }
+        LoggingEventBuilder line = log.atLevel(used).setCause(cause);
+        if (line instanceof CallerBoundaryAware located) {
+            located.setCallerBoundary(getFullyQualifiedCallerName());
+        }
         if (arguments != null && message.equals(formatted)) {
             line.log(pattern, arguments); // structured logs keep the arguments
         } else {

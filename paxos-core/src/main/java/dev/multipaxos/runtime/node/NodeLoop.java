@@ -16,6 +16,7 @@ import dev.multipaxos.runtime.membership.IsolationDetector;
 import dev.multipaxos.runtime.membership.MembershipMonitor;
 import dev.multipaxos.runtime.membership.SeedSearch;
 import dev.multipaxos.runtime.startup.SeedCheck;
+import dev.multipaxos.wire.BootstrapConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +42,7 @@ public final class NodeLoop implements Job {
     private final IsolationDetector isolationDetector;
     private final LeaderPriority leaderPriority;
     private final PeerDiskStatus disks;
-    private final HealthLog health;
+    private final @Nullable HealthLog health; // null for the catalog of a host, because the host logs its own health
     private final long tickNanos;
     private final int ticksPerTurnMax;
 
@@ -90,7 +91,9 @@ public final class NodeLoop implements Job {
                 parts.admissionControl(),
                 now);
         this.disks = parts.admissionControl().disks();
-        this.health = new HealthLog(settings.node(), () -> group.status().health(), time.nanoTime());
+        this.health = settings.group() == BootstrapConfig.CATALOG
+                ? null
+                : new HealthLog(settings.node(), () -> group.status().health(), time.nanoTime());
         this.tickNanos = settings.timing().tick().toNanos();
         this.ticksPerTurnMax = Math.max(1, settings.timing().electionTicks() / 2);
         this.tickedNanos = now;
@@ -154,7 +157,9 @@ public final class NodeLoop implements Job {
         isolationDetector.sweep(loop.lastFrameNanos());
         leaderPriority.sweep(nowNanos);
         disks.sweep();
-        health.logIfDue(nowNanos);
+        if (health != null) {
+            health.logIfDue(nowNanos);
+        }
     }
 
     /** {@return whether the loop must not run another turn} */

@@ -6,6 +6,7 @@ import dev.multipaxos.StopSafety;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.calls.CommandCheck;
+import dev.multipaxos.runtime.calls.StatusText;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.group.GroupAssembly;
@@ -36,6 +37,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -148,6 +151,21 @@ public final class NodeRuntime<C, R> {
      * @param deadline how long each member has to respond
      */
     public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
+        return survey(deadline, StatusText::read, group::status, StopSafety::of, callbacks);
+    }
+
+    /**
+     * Collects the statuses of this member and of the members that respond before the deadline, and evaluates them.
+     *
+     * @param parse parses the text that a member sends
+     * @param by completes the future
+     */
+    public <T> CompletableFuture<StopSafety> survey(
+            Duration deadline,
+            Function<String, T> parse,
+            Supplier<T> own,
+            Function<List<T>, StopSafety> evaluate,
+            Callbacks by) {
         long timeoutNanos = group.deadline(deadline) - time.nanoTime();
         StopReason why = group.stopReason();
         if (why != null) {
@@ -157,12 +175,12 @@ public final class NodeRuntime<C, R> {
         others.remove(settings.node());
         Bytes hello =
                 ClusterJoin.clientHello(settings.group(), assembly.identity().cluster());
-        return new StatusSurvey(settings.transport(), hello)
+        return new StatusSurvey<>(settings.transport(), hello, parse)
                 .collect(others, timeoutNanos)
                 .thenApplyAsync(
-                        responses -> StopSafety.of(Stream.concat(Stream.of(group.status()), responses.stream())
+                        responses -> evaluate.apply(Stream.concat(Stream.of(own.get()), responses.stream())
                                 .toList()),
-                        callbacks::execute);
+                        by::execute);
     }
 
     /**

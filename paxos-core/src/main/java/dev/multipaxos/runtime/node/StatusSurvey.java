@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.node;
 
-import dev.multipaxos.NodeStatus;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.StatusText;
 import dev.multipaxos.spi.Transport;
@@ -14,28 +13,31 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Asks other members for their status, using the same request that operators use. Thread-safe. */
-final class StatusSurvey {
+final class StatusSurvey<T> {
     private static final Logger LOG = LoggerFactory.getLogger(StatusSurvey.class);
 
     private final Transport transport;
     private final Bytes hello;
+    private final Function<String, T> parse;
 
     /**
      * Creates the survey. The handshake in {@code hello} identifies the cluster, so a node of another cluster refuses
      * the request. This matters if such a node has taken over a member's address.
      */
-    StatusSurvey(Transport transport, Bytes hello) {
+    StatusSurvey(Transport transport, Bytes hello, Function<String, T> parse) {
+        this.parse = parse;
         this.transport = transport;
         this.hello = hello;
     }
 
     /** {@return the statuses of the members that respond in time; the future does not fail} */
-    CompletableFuture<List<NodeStatus>> collect(Map<Integer, String> addresses, long timeoutNanos) {
-        List<CompletableFuture<Optional<NodeStatus>>> responses = addresses.entrySet().stream()
+    CompletableFuture<List<T>> collect(Map<Integer, String> addresses, long timeoutNanos) {
+        List<CompletableFuture<Optional<T>>> responses = addresses.entrySet().stream()
                 .map(member -> request(member.getKey(), member.getValue())
                         .completeOnTimeout(Optional.empty(), timeoutNanos, TimeUnit.NANOSECONDS))
                 .toList();
@@ -45,7 +47,7 @@ final class StatusSurvey {
                         .toList());
     }
 
-    private CompletableFuture<Optional<NodeStatus>> request(int member, String address) {
+    private CompletableFuture<Optional<T>> request(int member, String address) {
         Response response = new Response(member);
         try {
             transport.ask(address, hello, ClientCodec.head(new Operate(Operate.Task.STATUS, 0, 0)), response);
@@ -55,9 +57,9 @@ final class StatusSurvey {
         return response.status;
     }
 
-    private static final class Response implements Transport.Answer {
+    private final class Response implements Transport.Answer {
         private final int member;
-        private final CompletableFuture<Optional<NodeStatus>> status = new CompletableFuture<>();
+        private final CompletableFuture<Optional<T>> status = new CompletableFuture<>();
 
         Response(int member) {
             this.member = member;
@@ -67,8 +69,9 @@ final class StatusSurvey {
         public void answered(Bytes frame) {
             try {
                 if (ClientCodec.decode(frame) instanceof Operated done && done.status() == ClientMessage.Status.OK) {
-                    NodeStatus read = StatusText.read(done.body().toUtf8());
-                    status.complete(read.node() == member ? Optional.of(read) : Optional.empty());
+                    String text = done.body().toUtf8();
+                    status.complete(
+                            StatusText.read(text).node() == member ? Optional.of(parse.apply(text)) : Optional.empty());
                 } else {
                     failed("it refused the request");
                 }

@@ -1,10 +1,10 @@
 package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.Retention;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the verification period, during which new snapshots are unverified (on trial). An unverified snapshot does not
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * promoted. Owned by the event loop.
  */
 final class SnapshotVerification {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotVerification.class);
+    private static final Logger LOG = NodeLog.of(SnapshotVerification.class);
 
     private final int self;
     private final Retention retention;

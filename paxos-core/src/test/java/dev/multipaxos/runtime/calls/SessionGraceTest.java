@@ -291,7 +291,7 @@ class SessionGraceTest {
     void time_without_proposals_does_not_count_toward_expiry_even_if_the_clock_is_read_rarely() {
         LogClock clock =
                 new LogClock(() -> millis, () -> millis, sessions::logTimeMillis, () -> Long.MAX_VALUE, () -> {});
-        clock.readRarely();
+        clock.readRarely(() -> millis);
         batcher = new Batcher(
                 BATCH_BYTES,
                 new RequestBudget(100, 1 << 20),

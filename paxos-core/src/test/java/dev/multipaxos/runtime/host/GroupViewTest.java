@@ -18,7 +18,7 @@ class GroupViewTest {
     private static final long INTERVAL_NANOS = 10_000_000_000L;
 
     private long now = Long.MAX_VALUE - 100 * INTERVAL_NANOS; // The clock overflows during the test.
-    private final GroupView view = new GroupView(now);
+    private final GroupView view = new GroupView(now, false);
 
     @Test
     void the_leadership_transfer_backoff_is_capped_at_64_intervals_and_resets_for_a_new_leader() {

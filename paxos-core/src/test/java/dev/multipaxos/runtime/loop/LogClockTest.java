@@ -255,18 +255,18 @@ class LogClockTest {
             right += 1_000;
             sessions.beginBatch(++chosen, right);
             clock.readClocks();
-            clock.follow();
+            clock.follow(chosen, chosen);
         }
         assertThat(logTime()).isBetween(right, right + LogClock.NEAR_MILLIS + 100);
     }
 
     @Test
     void a_rarely_read_clock_is_not_set_back_by_old_timestamps_during_a_long_catch_up() {
-        clock.readRarely();
+        clock.readRarely(() -> monotonic);
         for (int days = 30; days > 20; days--) {
             sessions.beginBatch(++chosen, wall - days * DAY);
             clock.readClocks();
-            clock.follow();
+            clock.follow(chosen, chosen);
             pass(HOUR);
         }
 
@@ -277,12 +277,12 @@ class LogClockTest {
     void a_wrong_clock_that_is_read_rarely_follows_the_timestamps_of_other_leaders() {
         wall += 100 * DAY;
         clock = newClock();
-        clock.readRarely();
+        clock.readRarely(() -> monotonic);
         for (int i = 0; i < 2; i++) {
             pass(HOUR);
             sessions.beginBatch(++chosen, wall - 100 * DAY);
             clock.readClocks();
-            clock.follow();
+            clock.follow(chosen, chosen);
         }
 
         assertThat(logTime()).isLessThan(wall - 99 * DAY);
@@ -294,7 +294,7 @@ class LogClockTest {
         clock = newClock();
         sessions.beginBatch(++chosen, wall - 14 * HOUR + 5);
         clock.readClocks();
-        clock.follow();
+        clock.follow(chosen, chosen);
         run(10_000);
         assertThat(logTime()).isEqualTo(wall);
     }
@@ -308,7 +308,7 @@ class LogClockTest {
             pass(1_000);
             sessions.beginBatch(++chosen, wall - ageMillis);
             clock.readClocks();
-            clock.follow();
+            clock.follow(chosen, chosen);
         }
     }
 

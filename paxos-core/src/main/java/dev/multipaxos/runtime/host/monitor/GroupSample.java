@@ -1,0 +1,20 @@
+package dev.multipaxos.runtime.host.monitor;
+
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.wire.catalog.GroupEntry;
+
+/**
+ * What a host knows about one of its groups without waking the group.
+ *
+ * @param lagSeconds how long the group has been working on slots that it knew to be chosen
+ * @param ageSeconds how long ago this host began to run the group
+ * @param moveSeconds how long ago this host learned of the group's latest move
+ * @param isRecovered whether the group was in the journal when the host started
+ */
+public record GroupSample(
+        GroupStatus status,
+        GroupEntry entry,
+        long lagSeconds,
+        long ageSeconds,
+        long moveSeconds,
+        boolean isRecovered) {}

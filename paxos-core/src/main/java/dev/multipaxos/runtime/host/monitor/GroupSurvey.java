@@ -1,0 +1,239 @@
+package dev.multipaxos.runtime.host.monitor;
+
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.GroupStatus.State;
+import dev.multipaxos.HostStatus;
+import dev.multipaxos.HostStatus.AffectedGroups;
+import dev.multipaxos.HostStatus.ReplicaSet;
+import dev.multipaxos.NodeHealth.Reason;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+
+/** Builds the status of a host in one pass over its groups. Used by one thread, for one status. */
+public final class GroupSurvey {
+
+    /** The limit for a missing leader and for a stalled state machine. A node uses the same limit for the latter. */
+    private static final long STALL_SECONDS = 5;
+
+    private static final long LAG_SECONDS = 10;
+    private static final long LAG_SLOTS = 10_000;
+    private static final long OPEN_SECONDS = 60;
+    private static final long MOVE_SECONDS = 600;
+    private static final long MOVE_TO_UNREACHABLE_SECONDS = 60;
+
+    /** A replica that lags this much is not relied on when another host is stopped. */
+    private static final long CATCH_UP_SECONDS = 2;
+
+    private static final long CATCH_UP_SLOTS = 1_000;
+    private static final int NAMES_MAX = 5;
+    private static final int EXAMPLE_CHARS_MAX = 300;
+
+    private record Ranked(long severity, GroupSample group) {}
+
+    private static final Comparator<Ranked> WORST_FIRST = Comparator.comparingLong(Ranked::severity)
+            .reversed()
+            .thenComparing(ranked -> ranked.group().status().name());
+
+    /** The groups that have one kind of problem. */
+    private static final class Affected {
+        private final TreeSet<Ranked> worst = new TreeSet<>(WORST_FIRST);
+        private int count;
+    }
+
+    /** The groups that run on one set of hosts. */
+    private static final class Counts {
+        private int groups;
+        private int unavailable;
+        private int moving;
+    }
+
+    private final NodeStatus catalog;
+    private final Map<Reason, Affected> affected = new EnumMap<>(Reason.class);
+    private final Map<List<Integer>, Counts> replicaSets = new HashMap<>();
+    private final List<String> hanging = new ArrayList<>();
+    private int resting;
+    private int opening;
+    private int stopped;
+    private int groups;
+    private int leading;
+    private int moving;
+    private int leaderless;
+    private int stalled;
+    private Duration leaderlessFor = Duration.ZERO;
+    private long behindSlots;
+    private long lagSeconds;
+
+    /**
+     * Starts a survey.
+     *
+     * @param catalog the value of {@link HostStatus#catalog}
+     */
+    public GroupSurvey(NodeStatus catalog) {
+        this.catalog = catalog;
+    }
+
+    public void add(GroupSample group) {
+        GroupStatus status = group.status();
+        groups++;
+        resting += status.state() == State.RESTING ? 1 : 0;
+        opening += status.state() == State.OPENING ? 1 : 0;
+        stopped += status.state() == State.STOPPED ? 1 : 0;
+        leading += status.leader() == catalog.node() ? 1 : 0;
+        moving += status.moving() ? 1 : 0;
+        leaderless += status.leaderless().isZero() ? 0 : 1;
+        if (status.leaderless().compareTo(leaderlessFor) > 0) {
+            leaderlessFor = status.leaderless();
+        }
+        if (status.executing().toSeconds() > 0) {
+            hanging.add(status.name());
+        }
+        switch (status.state()) {
+            case OPENING -> checkOpening(group);
+            case AWAKE, RESTING -> checkRunning(group);
+            case STOPPED -> flag(status.failure() != null, Reason.GROUPS_STOPPED, 0, group);
+        }
+        checkReplicas(group);
+    }
+
+    private void checkOpening(GroupSample group) {
+        // One group that never opens must not keep the host from becoming ready.
+        boolean isOverdue = group.ageSeconds() >= OPEN_SECONDS;
+        flag(group.isRecovered() && !isOverdue, Reason.GROUPS_OPENING, 0, group);
+        flag(isOverdue && !group.status().moving(), Reason.GROUPS_HANGING, group.ageSeconds(), group);
+    }
+
+    private void checkRunning(GroupSample group) {
+        GroupStatus status = group.status();
+        behindSlots += status.behindSlots();
+        lagSeconds = Math.max(lagSeconds, group.lagSeconds());
+        boolean isStalled = status.executing().toSeconds() >= STALL_SECONDS;
+        stalled += isStalled ? 1 : 0;
+        flag(isStalled, Reason.GROUPS_HANGING, status.executing().toSeconds(), group);
+        boolean lags = group.lagSeconds() >= LAG_SECONDS || status.behindSlots() > LAG_SLOTS;
+        flag(lags && !isStalled, Reason.GROUPS_LAGGING, status.behindSlots(), group);
+        // A replica that is moving to this host has no leader until the group's leader adds it.
+        boolean isArriving = status.moving() && group.entry().newest().host() == catalog.node();
+        long withoutLeader = status.leaderless().toSeconds();
+        flag(withoutLeader >= STALL_SECONDS && !isArriving, Reason.GROUPS_LEADERLESS, withoutLeader, group);
+    }
+
+    private void checkReplicas(GroupSample group) {
+        GroupStatus status = group.status();
+        int missing = unreachable(status.hosts());
+        flag(missing > 0, Reason.GROUPS_UNDER_REPLICATED, missing, group);
+        List<Integer> hosts = status.hosts();
+        if (status.moving()) {
+            long limit = isReachable(group.entry().newest().host()) ? MOVE_SECONDS : MOVE_TO_UNREACHABLE_SECONDS;
+            flag(group.moveSeconds() >= limit, Reason.MOVES_STUCK, group.moveSeconds(), group);
+            hosts = group.entry().placements().stream()
+                    .map(GroupEntry.Placement::host)
+                    .distinct()
+                    .sorted()
+                    .toList();
+        }
+        Counts counts = replicaSets.computeIfAbsent(hosts, none -> new Counts());
+        counts.groups++;
+        counts.moving += status.moving() ? 1 : 0;
+        boolean isUpToDate = status.leader() != 0
+                && status.executing().toSeconds() < STALL_SECONDS
+                && group.lagSeconds() < CATCH_UP_SECONDS
+                && status.behindSlots() < CATCH_UP_SLOTS;
+        counts.unavailable += isUpToDate ? 0 : 1;
+    }
+
+    private int unreachable(List<Integer> hosts) {
+        int count = 0;
+        for (int host : hosts) {
+            count += isReachable(host) ? 0 : 1;
+        }
+        return count;
+    }
+
+    private boolean isReachable(int host) {
+        return host == catalog.node() || catalog.peers().connected().contains(host);
+    }
+
+    private void flag(boolean applies, Reason reason, long severity, GroupSample group) {
+        if (applies) {
+            Affected some = affected.computeIfAbsent(reason, none -> new Affected());
+            some.count++;
+            some.worst.add(new Ranked(severity, group));
+            if (some.worst.size() > NAMES_MAX) {
+                some.worst.pollLast();
+            }
+        }
+    }
+
+    /**
+     * {@return the status of the host}
+     *
+     * @param applyThreads the number of threads that run the state machines
+     * @param backlogBytes the size of the commands that wait for the state machines
+     */
+    public HostStatus status(int applyThreads, long backlogBytes, List<String> placementProblems) {
+        List<AffectedGroups> all = new ArrayList<>();
+        affected.forEach((reason, some) -> all.add(new AffectedGroups(
+                reason == Reason.GROUPS_HANGING && stalled >= applyThreads ? Reason.STATE_MACHINE_HANGS : reason,
+                some.count,
+                some.worst.stream()
+                        .map(ranked -> ranked.group().status().name())
+                        .toList(),
+                describe(reason, some.worst.first()))));
+        all.sort(Comparator.comparing(AffectedGroups::reason));
+        return new HostStatus(
+                catalog.node(),
+                catalog.membership().members(),
+                catalog.peers().connected(),
+                catalog.leader(),
+                groups,
+                leading,
+                resting,
+                opening,
+                stopped,
+                moving,
+                leaderless,
+                leaderlessFor,
+                hanging.stream().sorted().toList(),
+                catalog.load().pendingCalls(),
+                catalog.storage().disk(),
+                catalog.role() != NodeStatus.Role.STOPPED,
+                catalog.failure(),
+                catalog.security(),
+                catalog,
+                new HostStatus.Backlog(behindSlots, backlogBytes, Duration.ofSeconds(lagSeconds)),
+                List.copyOf(all),
+                replicaSets.entrySet().stream()
+                        .map(set -> new ReplicaSet(
+                                set.getKey(), set.getValue().groups, set.getValue().unavailable, set.getValue().moving))
+                        .toList(),
+                placementProblems);
+    }
+
+    private static String describe(Reason reason, Ranked worst) {
+        GroupSample group = worst.group();
+        GroupStatus status = group.status();
+        long amount = worst.severity();
+        String text = switch (reason) {
+            case GROUPS_STOPPED -> PeerText.oneLine(String.valueOf(status.failure()));
+            case GROUPS_LEADERLESS -> "no leader for " + amount + " s, hosts " + status.hosts();
+            case GROUPS_HANGING ->
+                (status.state() == State.OPENING ? "not open after " : "the state machine has not returned for ")
+                        + amount + " s";
+            case GROUPS_LAGGING -> amount + " slots and " + group.lagSeconds() + " s behind";
+            case GROUPS_UNDER_REPLICATED ->
+                (status.hosts().size() - amount) + " of " + status.hosts().size() + " replicas are reachable";
+            case MOVES_STUCK -> "moving to host " + group.entry().newest().host() + " for " + amount + " s";
+            default -> "";
+        };
+        return text.length() > EXAMPLE_CHARS_MAX ? text.substring(0, EXAMPLE_CHARS_MAX) + "…" : text;
+    }
+}

@@ -1,0 +1,119 @@
+package dev.multipaxos.runtime.host.monitor;
+
+import dev.multipaxos.HostStatus;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.NodeStatusBuilder;
+import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.host.journal.SharedJournal;
+import dev.multipaxos.runtime.host.journal.StorageJob;
+import dev.multipaxos.runtime.loop.HealthLog;
+import dev.multipaxos.runtime.loop.ListenerDispatcher;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.runtime.loop.TimeSource;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the status, the health and the process-wide measurements of a host. It reads only values that the groups have
+ * published, so it wakes no group. Thread-safe, except for {@link #onHeartbeat}.
+ */
+public final class HostMonitor {
+
+    /** The state of the host. Any thread may call these methods. */
+    public interface Source {
+        void forEachGroup(Consumer<GroupSample> action);
+
+        /** {@return the hosts that are reachable in both directions} */
+        List<Integer> inTouch();
+
+        /** {@return why the host stopped; null while it is running} */
+        @Nullable
+        StopReason stopReason();
+
+        List<String> placementProblems();
+
+        /** {@return the number of threads that run the state machines} */
+        int applyThreads();
+    }
+
+    private final Source source;
+    private final GroupRuntime<?, ?> catalog;
+    private final SharedJournal journal;
+    private final StorageJob storage;
+    private final RequestBudget requests;
+    private final Mailbox<?> mailbox;
+    private final Meters meters;
+    private final HealthLog healthLog;
+    private volatile long backlogBytes;
+
+    public HostMonitor(
+            Source source,
+            GroupRuntime<?, ?> catalog,
+            SharedJournal journal,
+            StorageJob storage,
+            RequestBudget requests,
+            Mailbox<?> mailbox,
+            TimeSource time) {
+        int host = catalog.identity().node();
+        this.source = source;
+        this.catalog = catalog;
+        this.journal = journal;
+        this.storage = storage;
+        this.requests = requests;
+        this.mailbox = mailbox;
+        this.meters = new Meters(host, time);
+        this.healthLog = HealthLog.ofHost(host, () -> status().health(), time.nanoTime());
+        catalog.add(ListenerDispatcher.toMeters(host, meters));
+    }
+
+    /** {@return the meters that receive the journal's fsyncs and the events of the catalog} */
+    public Meters meters() {
+        return meters;
+    }
+
+    public HostStatus status() {
+        long waitingBytes = backlogBytes;
+        GroupSurvey survey = new GroupSurvey(catalogStatus(waitingBytes));
+        source.forEachGroup(survey::add);
+        return survey.status(source.applyThreads(), waitingBytes, source.placementProblems());
+    }
+
+    /** Returns the status of the catalog's member, with the values of the host for everything that groups share. */
+    private NodeStatus catalogStatus(long waitingBytes) {
+        NodeStatus own = catalog.status();
+        NodeStatusBuilder status = own.toBuilder()
+                .durablePosition(journal.position())
+                .disk(journal.space())
+                .writing(Duration.ofNanos(storage.writingNanos()))
+                .pendingCalls(requests.count())
+                .pendingBytes(requests.bytes())
+                .memoryBytes(own.load().memoryBytes() + requests.bytes() + mailbox.bytes() + waitingBytes)
+                .framesDropped(own.load().framesDropped() + mailbox.dropped())
+                .connected(source.inTouch());
+        StopReason why = source.stopReason();
+        if (why != null) {
+            status.role(NodeStatus.Role.STOPPED).leader(0).failure(why.cause());
+        }
+        return status.build();
+    }
+
+    /**
+     * Runs the periodic work. Called by the event loop.
+     *
+     * @param applyBytes the bytes that wait for the state machines of all groups
+     * @param callbacks runs the meters, which are application code
+     */
+    public void onHeartbeat(long nowNanos, long applyBytes, Executor callbacks) {
+        backlogBytes = applyBytes;
+        healthLog.logIfDue(nowNanos);
+        if (meters.hasFsyncs()) {
+            callbacks.execute(meters::reportFsyncs);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package dev.multipaxos.runtime.host.monitor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.GroupStatus.State;
+import dev.multipaxos.HostStatus;
+import dev.multipaxos.HostStatus.AffectedGroups;
+import dev.multipaxos.HostStatus.ReplicaSet;
+import dev.multipaxos.NodeHealth.Reason;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** Tests the verdicts about the groups of host 1, which reaches hosts 2, 3 and 4, but not host 5. */
+class GroupSurveyTest {
+
+    /** Describes a group that has been idle for a day. */
+    private static final class Group {
+        String name = "a";
+        GroupEntry entry = new GroupEntry(
+                1,
+                "t",
+                "a",
+                List.of(1, 2, 3),
+                List.of(new Placement(1, 1, false), new Placement(2, 1, false), new Placement(3, 1, false)),
+                0,
+                false);
+        State state = State.RESTING;
+        long leaderless;
+        long executing;
+        long behind;
+        long lag;
+        long age = 86_400;
+        long move = 86_400;
+        boolean isRecovered = true;
+    }
+
+    private static HostStatus survey(int count, Consumer<Group> change) {
+        GroupSurvey survey = new GroupSurvey(NodeStatus.builder()
+                .leader(1)
+                .members(List.of(1, 2, 3, 4, 5), true)
+                .connected(List.of(2, 3, 4))
+                .build());
+        for (int i = 0; i < count; i++) {
+            Group one = new Group();
+            one.name = "g" + i;
+            change.accept(one);
+            int leader = one.leaderless > 0 || one.state == State.OPENING ? 0 : 2;
+            GroupStatus status = new GroupStatus(
+                    one.name,
+                    "t",
+                    one.state,
+                    one.entry.hosts(),
+                    one.entry.isMoving(),
+                    leader,
+                    Duration.ofSeconds(one.leaderless),
+                    7,
+                    one.behind,
+                    0,
+                    Duration.ofSeconds(one.executing),
+                    null);
+            survey.add(new GroupSample(status, one.entry, one.lag, one.age, one.move, one.isRecovered));
+        }
+        return survey.status(2, 0, List.of());
+    }
+
+    private static List<Reason> reasons(Consumer<Group> change) {
+        return survey(1, change).affected().stream().map(AffectedGroups::reason).toList();
+    }
+
+    @Test
+    void idle_groups_and_brief_troubles_are_healthy() {
+        HostStatus idle = survey(20_000, group -> {});
+        assertThat(idle.affected()).isEmpty();
+        assertThat(idle.replicaSets()).containsExactly(new ReplicaSet(List.of(1, 2, 3), 20_000, 0, 0));
+
+        Consumer<Group> brief = group -> {
+            group.leaderless = 4;
+            group.executing = 4;
+            group.lag = 9;
+        };
+        assertThat(reasons(brief)).isEmpty();
+        assertThat(survey(1, brief).replicaSets()).containsExactly(new ReplicaSet(List.of(1, 2, 3), 1, 1, 0));
+    }
+
+    @Test
+    void lasting_troubles_are_counted_and_the_worst_groups_are_named() {
+        assertThat(reasons(group -> group.leaderless = 5)).containsExactly(Reason.GROUPS_LEADERLESS);
+        assertThat(reasons(group -> group.lag = 10)).containsExactly(Reason.GROUPS_LAGGING);
+
+        assertThat(survey(100, group -> group.behind = 9_990 + Long.parseLong(group.name.substring(1)))
+                        .affected())
+                .containsExactly(new AffectedGroups(
+                        Reason.GROUPS_LAGGING,
+                        89,
+                        List.of("g99", "g98", "g97", "g96", "g95"),
+                        "10089 slots and 0 s behind"));
+    }
+
+    @Test
+    void stalled_groups_make_the_host_unready_only_if_they_occupy_all_apply_threads() {
+        assertThat(reasons(group -> group.executing = 5)).containsExactly(Reason.GROUPS_HANGING);
+        assertThat(survey(1, group -> group.executing = 5).health().isReady()).isTrue();
+        assertThat(survey(2, group -> group.executing = 5).health().isReady()).isFalse();
+    }
+
+    @Test
+    void only_groups_that_open_after_a_restart_make_the_host_unready_and_only_for_a_minute() {
+        Consumer<Group> opening = group -> group.state = State.OPENING;
+        Consumer<Group> recent = opening.andThen(group -> group.age = 59);
+
+        assertThat(reasons(recent)).containsExactly(Reason.GROUPS_OPENING);
+        assertThat(reasons(recent.andThen(group -> group.isRecovered = false))).isEmpty();
+        assertThat(reasons(opening)).containsExactly(Reason.GROUPS_HANGING);
+    }
+
+    @Test
+    void a_move_is_stuck_sooner_if_its_destination_is_unreachable() {
+        Consumer<Group> toFour = group -> group.entry = group.entry.moved(3, 4, 2);
+        Consumer<Group> toFive = group -> group.entry = group.entry.moved(3, 5, 2);
+
+        assertThat(reasons(toFour.andThen(group -> group.move = 599))).isEmpty();
+        assertThat(reasons(toFour)).containsExactly(Reason.MOVES_STUCK);
+        assertThat(reasons(toFive.andThen(group -> group.move = 60)))
+                .containsExactly(Reason.GROUPS_UNDER_REPLICATED, Reason.MOVES_STUCK);
+        assertThat(survey(1, toFour).replicaSets()).containsExactly(new ReplicaSet(List.of(1, 2, 3, 4), 1, 0, 1));
+    }
+}
