@@ -2,7 +2,6 @@ package dev.multipaxos.micrometer;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.NodeMeter;
-import dev.multipaxos.PaxosNode;
 import dev.multipaxos.SnapshotTransfer;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
@@ -14,11 +13,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** Records each of a node's events, as it occurs, in the counters and timers of a registry. */
+/** Records each event of a node or a host, as it occurs, in the counters and timers of a registry. */
 final class EventMeters implements NodeMeter {
 
-    private final PaxosNode<?, ?> node;
-    private final MeterSet meterSet;
     private final StatusGauges statusGauges;
     private final Failures failures;
     private final Timer propose;
@@ -35,11 +32,8 @@ final class EventMeters implements NodeMeter {
     private final Counter transfers;
     private final Counter brokenTransfers;
 
-    /** Registers all metrics of the node. */
-    EventMeters(PaxosNode<?, ?> node, MeterSet meterSet) {
-        this.node = node;
-        this.meterSet = meterSet;
-        this.statusGauges = new StatusGauges(node, meterSet);
+    EventMeters(StatusGauges statusGauges, MeterSet meterSet) {
+        this.statusGauges = statusGauges;
         this.failures = new Failures(meterSet, "paxos.calls.failed", Tags.empty());
         this.propose = meterSet.timer("paxos.propose", "Latency of commands, from proposal to result", Tags.empty());
         for (Consistency each : Consistency.values()) {
@@ -71,20 +65,6 @@ final class EventMeters implements NodeMeter {
                         + " a success and 'broken' for a failure",
                 Tags.of("end", end));
     }
-
-    /** Starts recording. */
-    void begin() {
-        node.addMeter(this);
-        statusGauges.initPeerGauges(); // This call comes after addMeter, so that no membership change is missed.
-    }
-
-    /** Stops recording, and removes all of the node's meters from the registry. */
-    void end() {
-        node.removeMeter(this);
-        meterSet.end();
-    }
-
-    // ---- events from the node
 
     @Override
     public void commandAnswered(long nanos) {

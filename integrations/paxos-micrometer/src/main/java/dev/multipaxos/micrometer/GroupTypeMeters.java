@@ -2,14 +2,18 @@ package dev.multipaxos.micrometer;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.NodeMeter;
+import dev.multipaxos.SnapshotTransfer;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.util.concurrent.TimeUnit;
 
-/** Records a host's operations in a registry. One instance covers all groups of one type. Thread-safe. */
+/**
+ * Records the operations of all groups of one type, and adds them to the totals of their host. Thread-safe.
+ */
 final class GroupTypeMeters implements NodeMeter {
 
+    private final EventMeters total;
     private final Failures failures;
     private final Timer propose;
     private final Timer read;
@@ -18,7 +22,8 @@ final class GroupTypeMeters implements NodeMeter {
     private final Counter commands;
     private final Counter leaderChanges;
 
-    GroupTypeMeters(MeterSet meterSet, String type) {
+    GroupTypeMeters(MeterSet meterSet, String type, EventMeters total) {
+        this.total = total;
         Tags tags = Tags.of("type", type);
         failures = new Failures(meterSet, "paxos.host.calls.failed", tags);
         propose = meterSet.timer(
@@ -35,32 +40,42 @@ final class GroupTypeMeters implements NodeMeter {
 
     @Override
     public void commandAnswered(long nanos) {
+        total.commandAnswered(nanos);
         propose.record(nanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
     public void readAnswered(Consistency consistency, long nanos) {
+        total.readAnswered(consistency, nanos);
         read.record(nanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
     public void callFailed(Throwable cause) {
+        total.callFailed(cause);
         failures.count(cause);
     }
 
     @Override
     public void slotExecuted(long slot, int count, int bytes, long nanos) {
+        total.slotExecuted(slot, count, bytes, nanos);
         apply.record(nanos, TimeUnit.NANOSECONDS);
         commands.increment(count);
     }
 
     @Override
     public void snapshotWritten(long bytes, long nanos) {
+        total.snapshotWritten(bytes, nanos);
         snapshot.record(nanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
     public void leaderChanged(int leader) {
         leaderChanges.increment();
+    }
+
+    @Override
+    public void snapshotTransferEnded(SnapshotTransfer transfer, boolean whole) {
+        total.snapshotTransferEnded(transfer, whole);
     }
 }

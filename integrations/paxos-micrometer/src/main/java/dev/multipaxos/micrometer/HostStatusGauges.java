@@ -1,32 +1,30 @@
 package dev.multipaxos.micrometer;
 
 import dev.multipaxos.HostStatus;
-import dev.multipaxos.NodeHealth;
-import dev.multipaxos.PaxosHost;
-import io.micrometer.core.instrument.Clock;
+import dev.multipaxos.NodeHealth.Reason;
 import io.micrometer.core.instrument.Tags;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Registers the gauges that read a host's status. The status is cached for one second, because computing it requires a
- * look at every group.
- */
+/** Registers the gauges that only a host has. {@link StatusGauges} registers those that it shares with a node. */
 final class HostStatusGauges {
-    private static final long CACHE_NANOS = 1_000_000_000;
 
-    private final PaxosHost host;
+    private static final List<Reason> GROUP_PROBLEMS = List.of(
+            Reason.GROUPS_STOPPED,
+            Reason.GROUPS_LEADERLESS,
+            Reason.GROUPS_HANGING,
+            Reason.STATE_MACHINE_HANGS,
+            Reason.GROUPS_LAGGING,
+            Reason.GROUPS_UNDER_REPLICATED,
+            Reason.MOVES_STUCK);
+
+    private final StatusSource.OfHost source;
     private final MeterSet meterSet;
-    private final Clock clock;
 
-    // These fields are guarded by this.
-    private @Nullable HostStatus last;
-    private long cachedAtNanos;
-
-    HostStatusGauges(PaxosHost host, MeterSet meterSet, Clock clock) {
-        this.host = host;
+    HostStatusGauges(StatusSource.OfHost source, MeterSet meterSet) {
+        this.source = source;
         this.meterSet = meterSet;
-        this.clock = clock;
     }
 
     void register() {
@@ -73,34 +71,35 @@ final class HostStatusGauges {
                 null,
                 "1 while the disk is full",
                 s -> s.disk().isFull() ? 1 : 0);
-        SecurityGauges.register(meterSet, "paxos.host.", () -> status().security());
-        for (NodeHealth.Reason reason : NodeHealth.Reason.values()) {
+        SecurityGauges.register(meterSet, "paxos.host.", () -> source.host().security());
+        for (Reason reason : Reason.values()) {
             if (reason.isAboutSecurity()) {
                 meterSet.gauge(
                         "paxos.host.problem",
                         null,
                         "1 for each problem with the certificates or keys of the host",
                         Tags.of("reason", MeterSet.tagValue(reason)),
-                        () -> has(status(), reason) ? 1 : 0);
+                        () -> source.health().has(reason) ? 1 : 0);
             }
+        }
+        for (Reason reason : GROUP_PROBLEMS) {
+            meterSet.gauge(
+                    "paxos.host.groups.affected",
+                    null,
+                    "Number of groups on this host that have a health problem",
+                    Tags.of("reason", MeterSet.tagValue(reason)),
+                    () -> affected(source.host(), reason));
         }
     }
 
-    private static boolean has(HostStatus status, NodeHealth.Reason reason) {
-        return status.running()
-                && status.security().problems().stream().anyMatch(problem -> problem.reason() == reason);
+    private static int affected(HostStatus status, Reason reason) {
+        return status.affected().stream()
+                .filter(groups -> status.running() && groups.reason() == reason)
+                .mapToInt(HostStatus.AffectedGroups::count)
+                .sum();
     }
 
     private void gauge(String name, @Nullable String unit, String description, Function<HostStatus, Number> value) {
-        meterSet.gauge(name, unit, description, Tags.empty(), () -> value.apply(status()));
-    }
-
-    private synchronized HostStatus status() {
-        long now = clock.monotonicTime();
-        if (last == null || now - cachedAtNanos >= CACHE_NANOS) {
-            last = host.status();
-            cachedAtNanos = now;
-        }
-        return last;
+        meterSet.gauge(name, unit, description, Tags.empty(), () -> value.apply(source.host()));
     }
 }

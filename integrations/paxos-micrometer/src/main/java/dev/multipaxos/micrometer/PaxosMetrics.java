@@ -1,6 +1,8 @@
 package dev.multipaxos.micrometer;
 
+import dev.multipaxos.GroupType;
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
@@ -9,21 +11,26 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 
 /**
- * Publishes a node's metrics to Micrometer: {@code new PaxosMetrics(node).bindTo(registry)}. The page {@code
- * docs/guide/metrics.md} lists the metrics. Each metric has the tags {@code group} and {@code member}, so nodes of one
- * cluster may share a registry.
+ * Publishes the metrics of a node or a host to Micrometer: {@code new PaxosMetrics(node).bindTo(registry)}. The page
+ * {@code docs/guide/metrics.md} lists the metrics. Each metric has the tags {@code group} and {@code member}, so members
+ * of one cluster may share a registry.
  *
- * <p>The metrics of a stopped or closed node report the node as stopped. They remain registered until this object is
- * closed, or until they are replaced by the metrics of another node with the same tags. Because of this replacement,
- * restarting a node within one process needs no cleanup. Thread-safe.
+ * <p>A host has the metrics of a node, with the tag {@code group="hosts"}, and further metrics whose names begin with
+ * {@code paxos.host} and that have no tag {@code group}. The number of metrics does not grow with the number of groups.
+ *
+ * <p>The metrics of a stopped or closed member report the member as stopped. They remain registered until this object
+ * is closed, or until they are replaced by the metrics of another member with the same tags. Because of this
+ * replacement, restarting a member within one process needs no cleanup. Thread-safe.
  */
 public final class PaxosMetrics implements MeterBinder, AutoCloseable {
 
-    private final PaxosNode<?, ?> node;
-    private final Tags tags;
-    private final List<EventMeters> bound = new ArrayList<>(); // guarded by this
+    /** Registers the meters. It adds to a list the actions that undo each of its steps. */
+    private final BiConsumer<MeterRegistry, List<Runnable>> binder;
+
+    private final List<Runnable> ends = new ArrayList<>(); // guarded by this
 
     /**
      * Creates the metrics of a node.
@@ -41,12 +48,69 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
      * @param tags added to every metric; required if nodes of several clusters share a registry
      */
     public PaxosMetrics(PaxosNode<?, ?> node, Iterable<Tag> tags) {
-        this.node = Objects.requireNonNull(node, "node");
-        NodeStatus status = node.status();
-        // The tag is called "member" instead of "node". When Prometheus discovers targets in Kubernetes, the tag "node"
-        // often identifies the machine.
-        this.tags = Tags.of("group", Integer.toString(status.group()), "member", Integer.toString(status.node()))
-                .and(tags);
+        NodeStatus status = Objects.requireNonNull(node, "node").status();
+        Tags all = Tags.of("group", Integer.toString(status.group())).and(member(status.node(), tags));
+        this.binder = (registry, undo) -> {
+            MeterSet meterSet = meterSet(registry, all, undo);
+            StatusGauges gauges = new StatusGauges(new StatusSource.OfNode(node), status.node(), meterSet);
+            EventMeters events = new EventMeters(gauges, meterSet);
+            node.addMeter(events);
+            undo.add(() -> node.removeMeter(events));
+            // This call comes after addMeter, so that no membership change is missed.
+            gauges.initPeerGauges(() -> node.status().membership().members());
+        };
+    }
+
+    /**
+     * Creates the metrics of a host.
+     *
+     * @param host a running host
+     */
+    public PaxosMetrics(PaxosHost host) {
+        this(host, List.of());
+    }
+
+    /**
+     * Creates the metrics of a host, with additional tags.
+     *
+     * @param host a running host
+     * @param tags added to every metric; required if hosts of several clusters share a registry
+     */
+    public PaxosMetrics(PaxosHost host, Iterable<Tag> tags) {
+        int id = Objects.requireNonNull(host, "host").status().host();
+        Tags own = member(id, tags);
+        this.binder = (registry, undo) -> {
+            MeterSet meterSet = meterSet(registry, Tags.of("group", "hosts").and(own), undo);
+            StatusSource.OfHost source =
+                    new StatusSource.OfHost(host, registry.config().clock());
+            StatusGauges gauges = new StatusGauges(source, id, meterSet);
+            EventMeters events = new EventMeters(gauges, meterSet);
+            host.addMeter(events);
+            undo.add(() -> host.removeMeter(events));
+            gauges.initPeerGauges(() -> host.status().hosts());
+
+            MeterSet hostOnly = meterSet(registry, own, undo);
+            new HostStatusGauges(source, hostOnly).register();
+            for (GroupType<?, ?, ?> type : host.types()) {
+                GroupTypeMeters meters = new GroupTypeMeters(hostOnly, type.name(), events);
+                host.addMeter(type, meters);
+                undo.add(() -> host.removeMeter(type, meters));
+            }
+        };
+    }
+
+    /**
+     * The tag is called "member" instead of "node". When Prometheus discovers targets in Kubernetes, the tag "node"
+     * often identifies the machine.
+     */
+    private static Tags member(int id, Iterable<Tag> tags) {
+        return Tags.of("member", Integer.toString(id)).and(tags);
+    }
+
+    private static MeterSet meterSet(MeterRegistry registry, Tags tags, List<Runnable> undo) {
+        MeterSet meterSet = new MeterSet(registry, tags);
+        undo.add(meterSet::end);
+        return meterSet;
     }
 
     /**
@@ -57,21 +121,20 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
      */
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
-        MeterSet meterSet = new MeterSet(registry, tags);
+        List<Runnable> undo = new ArrayList<>();
         try {
-            EventMeters eventMeters = new EventMeters(node, meterSet);
-            bound.add(eventMeters);
-            eventMeters.begin();
+            binder.accept(registry, undo);
         } catch (RuntimeException e) { // For example, the registry has a conflicting metric of the same name.
-            meterSet.end();
+            undo.forEach(Runnable::run);
             throw e;
         }
+        ends.addAll(undo);
     }
 
-    /** Removes the metrics from every registry and stops recording. The node keeps running. */
+    /** Removes the metrics from every registry and stops recording. The node or host keeps running. */
     @Override
     public synchronized void close() {
-        bound.forEach(EventMeters::end);
-        bound.clear();
+        ends.forEach(Runnable::run);
+        ends.clear();
     }
 }

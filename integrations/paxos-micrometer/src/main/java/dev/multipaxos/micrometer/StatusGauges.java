@@ -4,7 +4,6 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException.StorageRefused;
-import dev.multipaxos.PaxosNode;
 import dev.multipaxos.spi.DiskSpace;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
@@ -12,32 +11,36 @@ import io.micrometer.core.instrument.Tags;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Registers the gauges that read a node's status whenever the registry polls them. */
+/** Registers the gauges that read the status of a node or a host whenever the registry polls them. */
 final class StatusGauges {
     private static final Logger LOG = LoggerFactory.getLogger(StatusGauges.class);
     private static final String PEER_CONNECTED = "paxos.peer.connected";
 
-    private final PaxosNode<?, ?> node;
+    private final StatusSource source;
+    private final int self;
     private final MeterSet meterSet;
     private final Map<Integer, Meter> peers = new HashMap<>(); // guarded by this
     private boolean hasSeenChange; // guarded by this
 
-    StatusGauges(PaxosNode<?, ?> node, MeterSet meterSet) {
-        this.node = node;
+    StatusGauges(StatusSource source, int self, MeterSet meterSet) {
+        this.source = source;
+        this.self = self;
         this.meterSet = meterSet;
         role();
         health();
         slots();
         disk();
         load();
-        SecurityGauges.register(meterSet, "paxos.", () -> node.status().security());
+        SecurityGauges.register(meterSet, "paxos.", () -> source.status().security());
         // An earlier node with the same tags may have registered gauges for members that have since left the cluster.
         meterSet.evictAll(PEER_CONNECTED, "peer");
     }
@@ -50,7 +53,7 @@ final class StatusGauges {
                             + " same tags. If the running node belongs to another cluster, give each cluster"
                             + " its own tag, as in new PaxosMetrics(node, Tags.of(\"cluster\", \"orders\"));"
                             + " if it is the same node, bind it only once",
-                    node.status().node());
+                    self);
         }
         for (Role role : Role.values()) {
             gauge(
@@ -75,22 +78,28 @@ final class StatusGauges {
     }
 
     private void health() {
-        gauge("paxos.ready", null, "1 if the node is ready to serve requests", StatusGauges::ready);
+        meterSet.gauge(
+                "paxos.ready",
+                null,
+                "1 if the node is ready to serve requests",
+                Tags.empty(),
+                () -> ready(source.health()));
+        boolean isHost = source instanceof StatusSource.OfHost;
         for (NodeHealth.Reason reason : NodeHealth.Reason.values()) {
             // paxos.role and paxos.failed already show that a node has stopped.
-            if (reason != NodeHealth.Reason.STOPPED) {
-                gauge(
+            if (reason != NodeHealth.Reason.STOPPED && (isHost || !reason.isHostOnly())) {
+                meterSet.gauge(
                         "paxos.problem",
                         null,
                         "1 for each current health problem of the node",
                         Tags.of("reason", MeterSet.tagValue(reason)),
-                        s -> is(s.health().has(reason)));
+                        () -> is(source.health().has(reason)));
             }
         }
     }
 
-    private static double ready(NodeStatus status) {
-        return status.role() == Role.STOPPED ? Double.NaN : is(status.health().isReady());
+    private static double ready(NodeHealth health) {
+        return health.isLive() ? is(health.isReady()) : Double.NaN;
     }
 
     /** A removed member also stops with an exception, but that is expected and does not count as a failure. */
@@ -111,21 +120,24 @@ final class StatusGauges {
                 null,
                 "Last slot that was applied",
                 s -> s.log().executedSlot());
-        gauge(
+        meterSet.gauge(
                 "paxos.lag.slots",
                 null,
                 "Number of slots that are chosen but not yet applied on this node",
-                StatusGauges::lag);
-        gauge(
+                Tags.empty(),
+                () -> source.backlog().slots());
+        meterSet.gauge(
                 "paxos.lag.size",
                 "bytes",
                 "Size of the chosen commands that are waiting to be applied",
-                s -> s.log().waitingBytes());
-        gauge(
+                Tags.empty(),
+                () -> source.backlog().bytes());
+        meterSet.gauge(
                 "paxos.lag.time",
                 "seconds",
                 "Age of the last applied slot if later slots are already chosen; otherwise 0",
-                StatusGauges::lagSeconds);
+                Tags.empty(),
+                () -> seconds(source.backlog().longest().toMillis()));
         gauge(
                 "paxos.log.time",
                 "seconds",
@@ -141,16 +153,6 @@ final class StatusGauges {
                 null,
                 "1 while the node fetches data that its disk has lost",
                 s -> is(s.log().rebuilding()));
-    }
-
-    private static long lag(NodeStatus status) {
-        return status.log().knownUpTo() - status.log().executedSlot();
-    }
-
-    private static double lagSeconds(NodeStatus status) {
-        long last = status.log().time().toEpochMilli();
-        boolean isBehind = status.role() != Role.STOPPED && last > 0 && lag(status) > 0;
-        return isBehind ? Math.max(0, seconds(System.currentTimeMillis() - last)) : 0;
     }
 
     private static double seconds(long millis) {
@@ -247,11 +249,11 @@ final class StatusGauges {
 
     private void gauge(
             String name, @Nullable String unit, String description, Tags own, Function<NodeStatus, Number> value) {
-        meterSet.gauge(name, unit, description, own, () -> value.apply(node.status()));
+        meterSet.gauge(name, unit, description, own, () -> value.apply(source.status()));
     }
 
     private void total(String name, @Nullable String unit, String description, Function<NodeStatus, Number> value) {
-        meterSet.total(name, unit, description, () -> value.apply(node.status()));
+        meterSet.total(name, unit, description, () -> value.apply(source.status()));
     }
 
     /**
@@ -265,12 +267,12 @@ final class StatusGauges {
     }
 
     /**
-     * Creates the peer gauges for the members that the node's status lists. Has no effect if {@link #membersChanged}
+     * Creates the peer gauges for the members that a fresh status lists. Has no effect if {@link #membersChanged}
      * has already been called.
      */
-    synchronized void initPeerGauges() {
+    synchronized void initPeerGauges(Supplier<List<Integer>> members) {
         if (!hasSeenChange) {
-            keepPeers(node.status().membership().members());
+            keepPeers(members.get());
         }
     }
 
@@ -285,7 +287,7 @@ final class StatusGauges {
 
     /** Keeps one gauge for each other member. */
     private void keepPeers(Collection<Integer> members) {
-        int self = node.status().node();
+
         peers.entrySet().removeIf(peer -> {
             boolean gone = !members.contains(peer.getKey());
             if (gone) {
@@ -302,7 +304,7 @@ final class StatusGauges {
                                 null,
                                 "1 if the node can reach the member",
                                 Tags.of("peer", Integer.toString(member)),
-                                () -> reaches(node.status(), member)));
+                                () -> reaches(source.status(), member)));
             }
         }
     }

@@ -1,10 +1,11 @@
 # Prometheus alerting rules. List this file under rule_files. docs/guide/metrics.md explains how to handle each alert.
 # If several clusters share a job and a group, add the label that distinguishes them to each "by (job, group)".
+# The rules of the group "multipaxos" cover both nodes and hosts. The metrics of a host have the label group="hosts".
 groups:
   - name: multipaxos
     rules:
       - alert: PaxosNoLeader
-        expr: max by (job, group) (paxos_role{role="leader"}) == 0
+        expr: max by (job, group) (paxos_role{role="leader", group!="hosts"}) == 0
         for: 30s
         labels:
           severity: critical
@@ -27,7 +28,7 @@ groups:
           summary: "{{ $labels.job }}: member {{ $labels.member }} is not ready; see PaxosProblem or the member's log for the cause"
 
       - alert: PaxosProblem
-        expr: paxos_problem{reason!~"certificate_.*|key_missing|unencrypted_files|old_key_in_use"} == 1
+        expr: paxos_problem{reason!~"certificate_.*|key_missing|unencrypted_files|old_key_in_use|catalog_no_leader|hosts_unreachable|groups_(stopped|leaderless|hanging|under_replicated)|moves_stuck"} == 1
         for: 1m
         labels:
           severity: warning
@@ -35,7 +36,7 @@ groups:
           summary: "{{ $labels.job }}: member {{ $labels.member }} has a health problem: {{ $labels.reason }}"
 
       - alert: PaxosRestartWouldFail
-        expr: (paxos_problem{reason=~"certificate_invalid|certificate_unreadable|key_missing"} or paxos_host_problem{reason=~"certificate_invalid|certificate_unreadable|key_missing"}) == 1
+        expr: (paxos_problem{reason=~"certificate_invalid|certificate_unreadable|key_missing"} or ignoring (group) paxos_host_problem{reason=~"certificate_invalid|certificate_unreadable|key_missing"}) == 1
         for: 2m
         labels:
           severity: critical
@@ -43,7 +44,7 @@ groups:
           summary: "{{ $labels.job }}: member {{ $labels.member }} would fail to start or connect after a restart: {{ $labels.reason }}"
 
       - alert: PaxosCertificateExpiring
-        expr: (paxos_problem{reason=~"certificate_expiring"} or paxos_host_problem{reason=~"certificate_expiring"}) == 1
+        expr: (paxos_problem{reason=~"certificate_expiring"} or ignoring (group) paxos_host_problem{reason=~"certificate_expiring"}) == 1
         for: 1m
         labels:
           severity: warning
@@ -51,7 +52,7 @@ groups:
           summary: "{{ $labels.job }}: a certificate of member {{ $labels.member }} expires soon"
 
       - alert: PaxosKeyRotationUnfinished
-        expr: (paxos_problem{reason=~"unencrypted_files|old_key_in_use"} or paxos_host_problem{reason=~"unencrypted_files|old_key_in_use"}) == 1
+        expr: (paxos_problem{reason=~"unencrypted_files|old_key_in_use"} or ignoring (group) paxos_host_problem{reason=~"unencrypted_files|old_key_in_use"}) == 1
         for: 1h
         labels:
           severity: warning
@@ -104,3 +105,53 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.job }}: the clock of member {{ $labels.member }} differs from that of Prometheus by {{ $value | humanizeDuration }}"
+
+  - name: multipaxos-hosts
+    rules:
+      - alert: PaxosCatalogNoLeader
+        expr: max by (job, group) (paxos_role{role="leader", group="hosts"}) == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }}: the catalog has no leader, so no group can be created, moved or removed"
+
+      - alert: PaxosGroupsStopped
+        expr: paxos_host_groups_affected{reason="groups_stopped"} > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }}: {{ $value }} groups on host {{ $labels.member }} have stopped because of a failure"
+
+      - alert: PaxosGroupsLeaderless
+        expr: paxos_host_groups_affected{reason="groups_leaderless"} > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }}: {{ $value }} groups on host {{ $labels.member }} have no leader"
+
+      - alert: PaxosGroupsHanging
+        expr: paxos_host_groups_affected{reason="groups_hanging"} > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }}: {{ $value }} groups on host {{ $labels.member }} are stalled"
+
+      - alert: PaxosGroupsUnderReplicated
+        expr: paxos_host_groups_affected{reason="groups_under_replicated"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }}: {{ $value }} groups on host {{ $labels.member }} have unreachable replicas"
+
+      - alert: PaxosMovesStuck
+        expr: paxos_host_groups_affected{reason="moves_stuck"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }}: {{ $value }} groups on host {{ $labels.member }} are stuck in a move"

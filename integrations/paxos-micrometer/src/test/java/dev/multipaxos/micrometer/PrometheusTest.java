@@ -28,12 +28,12 @@ import org.junit.jupiter.api.io.TempDir;
 class PrometheusTest {
 
     private static final Path FILES = Path.of("src/main/resources/dev/multipaxos/micrometer");
-    private static final Path ALERTS = FILES.resolve("alerts.yml");
+    static final Path ALERTS = FILES.resolve("alerts.yml");
 
     private static final Pattern RULE = Pattern.compile("(?m)^ *expr: (.*) (?:==|>) [0-9.]+$");
 
     /** {@return all queries of the dashboard, with Grafana's variables substituted} */
-    private static Set<String> dashboard() throws IOException {
+    static Set<String> dashboard() throws IOException {
         Set<String> queries = new LinkedHashSet<>();
         JsonNode board =
                 new ObjectMapper().readTree(FILES.resolve("dashboard.json").toFile());
@@ -48,7 +48,7 @@ class PrometheusTest {
     }
 
     /** {@return the expression that each alert compares with its threshold} */
-    private static Set<String> alerts() throws IOException {
+    static Set<String> alerts() throws IOException {
         String text = Files.readString(ALERTS);
         Set<String> queries = new LinkedHashSet<>();
         Matcher rule = RULE.matcher(text);
@@ -59,6 +59,10 @@ class PrometheusTest {
                 .hasSameSizeAs(
                         text.lines().filter(line -> line.contains("expr:")).toList());
         return queries;
+    }
+
+    private static boolean isForHostsOnly(String query) {
+        return query.contains("group=\"hosts\"") || (query.contains("paxos_host_") && !query.contains("paxos_problem"));
     }
 
     private static void work(PaxosNode<Long, Long> node) {
@@ -97,6 +101,7 @@ class PrometheusTest {
                 Cluster.await(prometheus::isReady);
                 Set<String> queries = dashboard();
                 queries.addAll(alerts());
+                queries.removeIf(PrometheusTest::isForHostsOnly);
                 for (String query : queries) {
                     while (!hasNumbers(prometheus.query(query))) {
                         cluster.nodes.values().forEach(PrometheusTest::work);
