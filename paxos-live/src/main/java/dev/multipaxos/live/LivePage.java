@@ -1,17 +1,25 @@
 package dev.multipaxos.live;
 
+import dev.multipaxos.NodeHealth;
+import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Serves a web page that shows a running cluster: the members, the leader and its ballot, the last slots of each
  * member's log with their votes, and elections as they happen. The page is read-only and does not show the content of
- * commands. While no browser has the page open, the only cost to the node is a counter.
+ * commands. While no browser has the page open, the only cost to the node is a counter. For
+ * {@linkplain PaxosHost hosts}, the page shows each host with its health, and the groups.
+ *
+ * <p>The page of a node or a host also answers probes. {@code /live} and {@code /ready} respond with status 200 or 503,
+ * according to {@link NodeHealth#isLive} and {@link NodeHealth#isReady}. {@code /health} responds with the problems as
+ * JSON.
  *
  * <p>An address has the form {@code PORT} or {@code HOST:PORT}. With only a port, the page is reachable only from this
  * machine. Port 0 selects any free port. There is no authentication: any client that can connect can read the page. A
@@ -20,16 +28,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. The page's threads do not keep the process alive.
  */
 public final class LivePage implements AutoCloseable {
-    private final @Nullable MemberView member;
+    private final @Nullable ProcessView member;
     private final OtherPages others;
     private final PageServer server;
-    private final String page;
+    private final String nodesPage = PageServer.resource("live.html");
+    private final String hostsPage = PageServer.resource("hosts.html");
 
-    private LivePage(@Nullable PaxosNode<?, ?> node, String address, String[] others) {
+    private LivePage(Supplier<@Nullable ProcessView> view, String address, String[] others) {
         PageAddress pageAddress = PageAddress.of(address);
         this.others = new OtherPages(Stream.of(others).map(PageAddress::of).toList());
-        this.page = PageServer.resource("live.html");
-        this.member = node == null ? null : new MemberView(node);
+        this.member = view.get();
         try {
             this.server = PageServer.at(pageAddress, this::find);
         } catch (UncheckedIOException e) {
@@ -52,11 +60,28 @@ public final class LivePage implements AutoCloseable {
      * @throws UncheckedIOException if the page cannot listen on the address
      */
     public static LivePage of(PaxosNode<?, ?> node, String address, String... others) {
-        return new LivePage(Objects.requireNonNull(node, "node"), address, others);
+        Objects.requireNonNull(node, "node");
+        return new LivePage(() -> new MemberView(node), address, others);
     }
 
     /**
-     * Starts a page in a process that has no node. The page shows the state that the members' pages report.
+     * Starts a page that shows a host and its groups. The page also shows the state that the pages of other hosts report.
+     * It shows the names of groups and the exceptions that stopped them, and does not wake idle groups.
+     *
+     * @param host a host in this process; the page and the host may be closed in either order
+     * @param address the listen address, such as {@code 8081}
+     * @param others the addresses of the other hosts' pages; a group is shown if one of its hosts reports it
+     * @return the running page
+     * @throws IllegalArgumentException if an address is malformed
+     * @throws UncheckedIOException if the page cannot listen on the address
+     */
+    public static LivePage of(PaxosHost host, String address, String... others) {
+        Objects.requireNonNull(host, "host");
+        return new LivePage(() -> new HostView(host), address, others);
+    }
+
+    /**
+     * Starts a page in a process that has no node or host. The page shows the state that the members' pages report.
      *
      * @param address the listen address, such as {@code 8080}
      * @param members the addresses of the members' pages
@@ -65,7 +90,7 @@ public final class LivePage implements AutoCloseable {
      * @throws UncheckedIOException if the page cannot listen on the address
      */
     public static LivePage ofMembers(String address, String... members) {
-        return new LivePage(null, address, members);
+        return new LivePage(() -> null, address, members);
     }
 
     /** {@return the URI to open in a browser} */
@@ -73,12 +98,23 @@ public final class LivePage implements AutoCloseable {
         return server.address();
     }
 
-    private PageServer.@Nullable Reply find(String path) {
-        return switch (path) {
-            case "/" -> new PageServer.Reply(200, "text/html", page);
+    private PageServer.@Nullable Reply find(PageServer.Request request) {
+        return switch (request.path()) {
+            case "/" -> new PageServer.Reply(200, "text/html", member instanceof HostView ? hostsPage : nodesPage);
+            // A page without a member of its own goes here once it finds that the members are hosts.
+            case "/hosts" -> new PageServer.Reply(200, "text/html", hostsPage);
+            case "/cluster" -> json(cluster(GroupQuery.of(request)));
+            default -> member == null ? null : findOwn(member, request);
+        };
+    }
+
+    private static PageServer.@Nullable Reply findOwn(ProcessView own, PageServer.Request request) {
+        return switch (request.path()) {
             // The pages of other members poll this path.
-            case "/member" -> member == null ? null : json(Json.of(member.report()));
-            case "/cluster" -> json(cluster());
+            case "/member" -> json(Json.of(own.report(GroupQuery.of(request))));
+            case "/live" -> HealthReport.probe(own.health(), NodeHealth::isLive);
+            case "/ready" -> HealthReport.probe(own.health(), NodeHealth::isReady);
+            case "/health" -> json(Json.of(HealthReport.fields(own.health())));
             default -> null;
         };
     }
@@ -86,12 +122,12 @@ public final class LivePage implements AutoCloseable {
     /**
      * Embeds each member's report as a separate string, so that a malformed report does not affect the other reports.
      */
-    private String cluster() {
+    private String cluster(GroupQuery query) {
         OtherPages.PendingPageResponses pendingPageResponses =
-                others.fetch(); // The requests run while this node's state is read.
+                others.fetch(query); // The requests run while this node's state is read.
         List<OtherPages.MemberPageResponse> own = member == null
                 ? List.of()
-                : List.of(new OtherPages.MemberPageResponse("", Json.of(member.report()), ""));
+                : List.of(new OtherPages.MemberPageResponse("", Json.of(member.report(query)), ""));
         return Json.of(Stream.concat(own.stream(), pendingPageResponses.awaitResponses().stream())
                 .map(OtherPages.MemberPageResponse::fields)
                 .toList());

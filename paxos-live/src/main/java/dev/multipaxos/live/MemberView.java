@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Reports the state of one node as maps and lists. Thread-safe. */
-final class MemberView implements AutoCloseable {
+final class MemberView implements ProcessView {
     private static final int SLOTS = 64;
     private static final long TIMEOUT_MILLIS = 500;
 
@@ -26,7 +26,13 @@ final class MemberView implements AutoCloseable {
         events.leaderChanged(node.status().leader());
     }
 
-    Map<String, Object> report() {
+    @Override
+    public NodeHealth health() {
+        return node.status().health();
+    }
+
+    @Override
+    public Map<String, Object> report(GroupQuery query) {
         List<Map<String, Object>> slots = slots(); // Read the slots first, so that the status is at least as recent.
         NodeStatus status = node.status();
         Map<String, Object> fields = new LinkedHashMap<>();

@@ -50,13 +50,14 @@ final class OtherPages {
         this.pages = pages;
     }
 
-    PendingPageResponses fetch() {
-        return new PendingPageResponses(pages.stream().map(this::fetch).toList());
+    PendingPageResponses fetch(GroupQuery query) {
+        return new PendingPageResponses(
+                pages.stream().map(page -> fetch(page, query)).toList());
     }
 
-    private CompletableFuture<MemberPageResponse> fetch(PageAddress page) {
+    private CompletableFuture<MemberPageResponse> fetch(PageAddress page, GroupQuery query) {
         return locate(page)
-                .thenApply(pageAddress -> HttpRequest.newBuilder(pageAddress.uri("/member"))
+                .thenApply(pageAddress -> HttpRequest.newBuilder(pageAddress.uri("/member" + query.encoded()))
                         .timeout(TIMEOUT)
                         .build())
                 .thenCompose(request -> client.sendAsync(request, HttpResponse.BodyHandlers.ofString()))

@@ -8,12 +8,15 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -33,6 +36,30 @@ final class PageServer implements AutoCloseable {
     private static final long PAUSE_NANOS = 100_000_000;
     private static final int HEAD_BYTES_MAX = 16 << 10;
 
+    /**
+     * An HTTP request.
+     *
+     * @param parameters the decoded parameters of the query string
+     */
+    record Request(String path, Map<String, String> parameters) {
+
+        /** Parses a request target, and throws {@link IllegalArgumentException} if its query string is malformed. */
+        static Request of(String target) {
+            String[] parts = target.split("\\?", 2);
+            Map<String, String> parameters = new HashMap<>();
+            for (String pair : parts.length == 1 ? new String[0] : parts[1].split("&", -1)) {
+                String[] sides = pair.split("=", 2);
+                parameters.put(sides[0], sides.length == 1 ? "" : URLDecoder.decode(sides[1], StandardCharsets.UTF_8));
+            }
+            return new Request(parts[0], parameters);
+        }
+
+        /** {@return the value of a parameter; empty if it is missing} */
+        String parameter(String name) {
+            return parameters.getOrDefault(name, "");
+        }
+    }
+
     /** An HTTP response. */
     record Reply(int status, String type, String body) {
         static Reply text(int status, String text) {
@@ -43,11 +70,11 @@ final class PageServer implements AutoCloseable {
     private final ServerSocket listening;
     private final String host;
     private final boolean anyHost;
-    private final Function<String, @Nullable Reply> pages;
+    private final Function<Request, @Nullable Reply> pages;
     private final Deque<Socket> connections = new ArrayDeque<>(); // oldest first; guarded by itself
     private boolean closed; // guarded by connections
 
-    private PageServer(PageAddress pageAddress, Function<String, @Nullable Reply> pages) throws IOException {
+    private PageServer(PageAddress pageAddress, Function<Request, @Nullable Reply> pages) throws IOException {
         this.host = pageAddress.host();
         this.anyHost = !pageAddress.isLoopback();
         this.pages = pages;
@@ -69,10 +96,10 @@ final class PageServer implements AutoCloseable {
      * Starts a server.
      *
      * @param pageAddress the listen address
-     * @param pages returns the response for a path, or null if the path does not exist
+     * @param pages returns the response to a request, or null if its path does not exist
      * @throws UncheckedIOException if the server cannot listen on the address
      */
-    static PageServer at(PageAddress pageAddress, Function<String, @Nullable Reply> pages) {
+    static PageServer at(PageAddress pageAddress, Function<Request, @Nullable Reply> pages) {
         try {
             return new PageServer(pageAddress, pages);
         } catch (IOException e) {
@@ -187,12 +214,17 @@ final class PageServer implements AutoCloseable {
         if (!request[0].equals("GET")) {
             return Reply.text(405, "This page is read-only and supports only GET.");
         }
-        String path = request[1].split("\\?", 2)[0];
+        Request parsed;
         try {
-            Reply found = pages.apply(path);
+            parsed = Request.of(request[1]);
+        } catch (IllegalArgumentException e) {
+            return Reply.text(400, "The query string is malformed.");
+        }
+        try {
+            Reply found = pages.apply(parsed);
             return found != null ? found : Reply.text(404, "Not found. The page is at /.");
         } catch (RuntimeException e) {
-            LOG.warn("failed to serve {}", path, e); // The path is one that this page defines, and has no query string.
+            LOG.warn("failed to serve {}", parsed.path(), e); // The path is one that this page defines.
             return Reply.text(500, "Internal error. See the log for details.");
         }
     }

@@ -51,8 +51,8 @@ public final class RangesPage implements AutoCloseable {
         return server.address();
     }
 
-    private PageServer.@Nullable Reply find(String path) {
-        return switch (path) {
+    private PageServer.@Nullable Reply find(PageServer.Request request) {
+        return switch (request.path()) {
             case "/" -> new PageServer.Reply(200, "text/html", page);
             case "/ranges" -> new PageServer.Reply(200, "application/json", Json.of(survey.poll()));
             default -> null;

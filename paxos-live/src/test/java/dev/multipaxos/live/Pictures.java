@@ -4,6 +4,7 @@ import dev.multipaxos.fixtures.Cluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /** Takes the screenshots for the guide. Run it with {@code bin/live-pictures}. */
 final class Pictures {
@@ -25,6 +26,10 @@ final class Pictures {
             take(browser, scene, 390, false, directory.resolve("live-page-narrow.png"));
             take(browser, scene, 1280, true, directory.resolve("live-page-dark.png"));
         }
+        try (HostScene scene = new HostScene(1_000, "customer-acme");
+                Browser browser = new Browser(program)) {
+            takeHosts(browser, scene, directory.resolve("live-page-hosts.png"));
+        }
     }
 
     private static void take(Browser browser, Scene scene, int width, boolean dark, Path file) throws IOException {
@@ -33,6 +38,25 @@ final class Pictures {
                 Browser.TIMEOUT,
                 () -> tab.value("document.querySelectorAll('.member .ACCEPTED').length > 0")
                         .equals("true"));
+        Files.write(file, tab.picture());
+        System.out.println(file);
+    }
+
+    private static void takeHosts(Browser browser, HostScene scene, Path file) throws IOException {
+        Browser.Tab tab = browser.open(scene.pages.get(0).address(), 1280, false);
+        Cluster.await(
+                Browser.TIMEOUT,
+                () -> tab.value("at('groups').children.length > 0").equals("true"));
+        tab.value(
+                "(document.head.append(element('style', '', '#groups tr:nth-child(n+9) {display: none}')), choose('customer-7'))");
+        Cluster.await(Browser.TIMEOUT, () -> {
+            for (String name :
+                    List.of("customer-7", "customer-7", "customer-7", "customer-512", "customer-512", "customer-90")) {
+                scene.hosts.get(0).group(HostScene.TYPE, name).propose(1L).join();
+            }
+            return tab.value("Number(at('groups').children[3].children[7].textContent) > 60")
+                    .equals("true");
+        });
         Files.write(file, tab.picture());
         System.out.println(file);
     }

@@ -1,0 +1,118 @@
+package dev.multipaxos.live;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.multipaxos.fixtures.Cluster;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests the page and the health endpoints of hosts. */
+@Timeout(180)
+class HostPageTest {
+
+    private static final String MARKUP = "<b id=\"injected\">ä&group=x+%</b>";
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final HttpClient http = HttpClient.newHttpClient();
+
+    private HttpResponse<String> get(LivePage page, String path) {
+        return http.sendAsync(
+                        HttpRequest.newBuilder(page.address().resolve(path)).build(),
+                        HttpResponse.BodyHandlers.ofString())
+                .join();
+    }
+
+    /** {@return the reports of the hosts that responded in time} */
+    private List<JsonNode> reports(LivePage page, GroupQuery query) {
+        try {
+            List<JsonNode> reports = new ArrayList<>();
+            for (String said : JSON.readTree(
+                            get(page, "/cluster" + query.encoded()).body())
+                    .findValuesAsText("said")) {
+                if (!said.isEmpty()) {
+                    reports.add(JSON.readTree(said));
+                }
+            }
+            return reports;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void hosts_report_a_limited_list_with_the_worst_group_first_and_answer_searches_and_probes() {
+        try (HostScene scene = new HostScene(60, "z" + MARKUP)) {
+            LivePage page = scene.pages.get(0);
+            Cluster.await(() -> reports(page, new GroupQuery("", "z" + MARKUP)).stream()
+                    .filter(host -> host.get("matches").asInt() == 61
+                            && host.get("rows").size() == 50)
+                    .filter(host -> host.at("/rows/0/name").asText().equals("z" + MARKUP))
+                    .anyMatch(host -> host.at("/detail/failure").asText().contains("cannot be decremented")));
+            Cluster.await(() -> reports(page, new GroupQuery("CUSTOMER-5", "customer-7")).stream()
+                            .filter(host -> host.get("matches").asInt() == 11
+                                    && host.at("/detail/executedSlot").asInt() > 0)
+                            .count()
+                    == 3);
+
+            Cluster.await(() -> get(page, "/ready").statusCode() == 200);
+            assertThat(scene.pages).anyMatch(each -> get(each, "/health").body().contains("\"GROUPS_STOPPED\""));
+            scene.hosts.get(1).close();
+            scene.hosts.get(2).close();
+            Cluster.await(() -> get(page, "/ready").statusCode() == 503);
+            assertThat(get(page, "/live").statusCode()).isEqualTo(200);
+            assertThat(get(scene.pages.get(1), "/live").statusCode()).isEqualTo(503);
+        }
+    }
+
+    @Test
+    void the_page_of_a_node_answers_probes_too() {
+        try (Cluster cluster = new Cluster(1).startAll();
+                LivePage page = LivePage.of(cluster.node(1), "0")) {
+            Cluster.await(() -> get(page, "/ready").statusCode() == 200);
+            cluster.node(1).close();
+
+            assertThat(get(page, "/live").statusCode()).isEqualTo(503);
+        }
+    }
+
+    private static void await(Browser.Tab tab, String condition) {
+        Cluster.await(Browser.TIMEOUT, () -> tab.value(condition).equals("true"));
+    }
+
+    @Test
+    void a_browser_shows_names_as_text_and_finds_a_group_and_its_replicas() throws IOException {
+        Optional<Path> program = Browser.program();
+        assumeTrue(program.isPresent(), "Chromium is not on the PATH and -Dchromium=FILE is not set");
+        try (HostScene scene = new HostScene(60, MARKUP);
+                LivePage outside = LivePage.ofMembers("0", scene.addresses());
+                Browser browser = new Browser(program.get())) {
+            Browser.Tab tab = browser.open(outside.address(), 390, false);
+            await(
+                    tab,
+                    "document.querySelectorAll('#groups tr').length === 50 && at('hosts').textContent.includes('injected')");
+            assertThat(tab.value("document.querySelector('#groups button').textContent"))
+                    .isEqualTo(MARKUP);
+            tab.value("document.querySelector('#groups button').click()");
+            await(tab, "at('failures').textContent.includes('cannot be decremented')");
+            assertThat(tab.value("at('injected')")).isEqualTo("null");
+            assertThat(tab.value("document.documentElement.scrollWidth")).isEqualTo("390");
+
+            tab.value("(at('search').value = 'customer-59', at('search').oninput())");
+            await(tab, "at('shown').textContent === '1 group'");
+            tab.value("document.querySelector('#groups button').click()");
+            await(tab, "at('replicas').children.length === 3 && at('replicas').textContent.includes('leader')");
+        }
+    }
+}
