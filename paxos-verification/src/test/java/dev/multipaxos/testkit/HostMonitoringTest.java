@@ -1,0 +1,143 @@
+package dev.multipaxos.testkit;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import dev.multipaxos.HostListener;
+import dev.multipaxos.HostStatus;
+import dev.multipaxos.NodeHealth.Reason;
+import dev.multipaxos.NodeMeter;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.StopSafety;
+import dev.multipaxos.fixtures.Cluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** Tests the health, the meters and the log of real hosts. */
+@Timeout(180)
+class HostMonitoringTest {
+
+    private static final int GROUPS = 30;
+
+    private final Logger library = (Logger) LoggerFactory.getLogger("dev.multipaxos.runtime");
+    private final Logger groups = (Logger) LoggerFactory.getLogger("dev.multipaxos.runtime.host.HostedGroup");
+    private final Level groupsLevel = groups.getLevel();
+    private final List<String> lines = new CopyOnWriteArrayList<>();
+    private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent line) {
+            lines.add(line.getFormattedMessage());
+        }
+    };
+
+    @BeforeEach
+    void listen() {
+        appender.start();
+        groups.setLevel(Level.WARN);
+        library.addAppender(appender);
+    }
+
+    @AfterEach
+    void leave() {
+        library.detachAppender(appender);
+        groups.setLevel(groupsLevel);
+    }
+
+    private static boolean isIdleAndHealthy(HostStatus status) {
+        return status.resting() == GROUPS
+                && status.leaderless() == 0
+                && status.health().problems().isEmpty();
+    }
+
+    private static StopSafety safety(Hosts hosts) {
+        return hosts.get(1).checkStopSafety(Duration.ofSeconds(10)).join();
+    }
+
+    @Test
+    void idle_hosts_are_healthy_and_a_lost_host_is_reported_until_it_has_returned(@TempDir Path directory) {
+        try (Hosts hosts = new Hosts(directory)) {
+            hosts.start(1, 2, 3);
+            AtomicInteger leaderChanges = new AtomicInteger();
+            hosts.get(1).addMeter(Hosts.COUNTER, new NodeMeter() {
+                @Override
+                public void leaderChanged(int leader) {
+                    leaderChanges.incrementAndGet();
+                }
+            });
+            Hosts.all(
+                    GROUPS,
+                    i -> hosts.get(1).create(Hosts.COUNTER, "g" + i, 3).thenCompose(group -> group.propose(1L)));
+            Cluster.await(() -> IntStream.of(1, 2, 3)
+                    .allMatch(id -> isIdleAndHealthy(hosts.get(id).status())));
+            assertThat(leaderChanges.get()).isGreaterThanOrEqualTo(GROUPS);
+            Cluster.await(() -> {
+                NodeStatus replica = requireNonNull(hosts.get(2).replicaStatus("g7"));
+                return replica.health().problems().isEmpty() && replica.log().executedSlot() > 0;
+            });
+            assertThat(hosts.get(2).replicaStatus("unknown")).isNull();
+            Cluster.await(() -> safety(hosts).isSafe());
+
+            hosts.stop(3);
+            Cluster.await(() -> hosts.get(1).status().affected().stream()
+                    .anyMatch(some -> some.reason() == Reason.GROUPS_UNDER_REPLICATED && some.count() == GROUPS));
+            Cluster.await(() -> hosts.get(1).status().health().has(Reason.HOSTS_UNREACHABLE));
+            assertThat(safety(hosts).unsafe()).containsKeys(1, 2);
+
+            hosts.start(3);
+            Cluster.await(() ->
+                    isIdleAndHealthy(hosts.get(1).status()) && safety(hosts).isSafe());
+        }
+    }
+
+    @Test
+    void a_bug_that_stops_all_groups_is_logged_in_two_lines_and_reported_to_the_listener_for_each(
+            @TempDir Path directory) {
+        AtomicInteger stopped = new AtomicInteger();
+        try (Hosts hosts = new Hosts(directory)) {
+            hosts.settings = builder -> builder.listener(new HostListener() {
+                @Override
+                public void groupStopped(String group, Throwable cause) {
+                    stopped.incrementAndGet();
+                    throw new IllegalStateException("a bug in the listener");
+                }
+            });
+            hosts.start(1, 2, 3);
+            for (int i = 0; i < GROUPS; i++) {
+                hosts.get(1).create(Hosts.COUNTER, "g" + i, 1).join();
+            }
+            for (int id = 1; id <= 3; id++) {
+                for (int i = 0; i < GROUPS; i++) {
+                    CompletableFuture<Long> unused = hosts.counter(id, "g" + i).propose(-1L);
+                }
+            }
+            Cluster.await(() -> stopped.get() == GROUPS);
+
+            assertThat(hosts.get(1).status().health().toString())
+                    .contains("groups are stopped", "cannot be decremented");
+        }
+        // Closing a host logs its pending summaries. A slow run may add one summary.
+        List<String> errors = lines.stream()
+                .filter(line -> line.contains("stopped on host 1;"))
+                .toList();
+        assertThat(errors).hasSizeBetween(2, 3);
+        assertThat(errors.get(1)).startsWith("host 1: a message was repeated").contains("cannot be decremented");
+        assertThat(lines)
+                .filteredOn(line -> line.contains("host 1: the listener threw"))
+                .hasSizeBetween(2, 4);
+    }
+}
