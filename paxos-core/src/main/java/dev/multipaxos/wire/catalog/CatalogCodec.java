@@ -6,14 +6,20 @@ import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.CatalogCommand.Announce;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.CatalogCommand.Cancel;
 import dev.multipaxos.wire.catalog.CatalogCommand.Create;
+import dev.multipaxos.wire.catalog.CatalogCommand.Dropped;
 import dev.multipaxos.wire.catalog.CatalogCommand.Ended;
 import dev.multipaxos.wire.catalog.CatalogCommand.Move;
 import dev.multipaxos.wire.catalog.CatalogCommand.Moved;
 import dev.multipaxos.wire.catalog.CatalogCommand.Prefer;
 import dev.multipaxos.wire.catalog.CatalogCommand.Remove;
+import dev.multipaxos.wire.catalog.CatalogCommand.Repair;
+import dev.multipaxos.wire.catalog.CatalogCommand.Resize;
 import dev.multipaxos.wire.catalog.CatalogCommand.Retire;
 import dev.multipaxos.wire.catalog.CatalogCommand.Spread;
+import dev.multipaxos.wire.catalog.CatalogCommand.Upgrade;
+import dev.multipaxos.wire.catalog.GroupEntry.Change;
 import dev.multipaxos.wire.proto.HostProto;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,8 +39,17 @@ public final class CatalogCodec {
      * @param lastNumber the highest number assigned to a group or to a placement (a group's replica on one host)
      * @param hosts the hosts, ascending
      * @param groups the groups, ascending
+     * @param upgraded whether the catalog has format 2. Format 1 stores no zones, roles or numbers of replicas
      */
-    public record State(int lastNumber, List<HostEntry> hosts, List<GroupEntry> groups) {}
+    public record State(int lastNumber, List<HostEntry> hosts, List<GroupEntry> groups, boolean upgraded) {
+
+        /** Creates a state of format 1. */
+        public State(int lastNumber, List<HostEntry> hosts, List<GroupEntry> groups) {
+            this(lastNumber, hosts, groups, false);
+        }
+    }
+
+    private static final int FORMAT = 2;
 
     private CatalogCodec() {}
 
@@ -47,7 +62,8 @@ public final class CatalogCodec {
                     .setType(create.type())
                     .setName(create.name())
                     .setReplicas(create.replicas())
-                    .addAllHeard(create.heard());
+                    .addAllHeard(create.heard())
+                    .setIsDefault(create.isDefault());
         } else if (command instanceof Remove remove) {
             proto.getRemoveBuilder().setName(remove.name()).setForce(remove.force());
         } else if (command instanceof Ended ended) {
@@ -60,6 +76,19 @@ public final class CatalogCodec {
             proto.getPreferBuilder().setName(prefer.name()).setTo(prefer.host());
         } else if (command instanceof Retire retire) {
             proto.getRetireBuilder().setHost(retire.host()).addAllHeard(retire.heard());
+        } else if (command instanceof Upgrade upgrade) {
+            proto.getUpgradeBuilder().addAllInitialHosts(upgrade.initialHosts());
+        } else if (command instanceof Resize resize) {
+            proto.getResizeBuilder()
+                    .setName(resize.name())
+                    .setReplicas(resize.replicas())
+                    .addAllHeard(resize.heard());
+        } else if (command instanceof Cancel cancel) {
+            proto.getCancelBuilder().setName(cancel.name());
+        } else if (command instanceof Dropped dropped) {
+            proto.getDroppedBuilder().setGroup(dropped.group()).setNumber(dropped.member());
+        } else if (command instanceof Repair repair) {
+            proto.getRepairBuilder().addAllHeard(repair.heard());
         } else {
             proto.getSpreadBuilder().addAllHeard(((Spread) command).heard());
         }
@@ -103,6 +132,16 @@ public final class CatalogCodec {
             case RETIRE ->
                 new Retire(proto.getRetire().getHost(), proto.getRetire().getHeardList());
             case SPREAD -> new Spread(proto.getSpread().getHeardList());
+            case UPGRADE -> new Upgrade(proto.getUpgrade().getInitialHostsList());
+            case RESIZE ->
+                new Resize(
+                        proto.getResize().getName(),
+                        replicas(proto.getResize()),
+                        proto.getResize().getHeardList());
+            case CANCEL -> new Cancel(proto.getCancel().getName());
+            case DROPPED ->
+                new Dropped(proto.getDropped().getGroup(), proto.getDropped().getNumber());
+            case REPAIR -> new Repair(proto.getRepair().getHeardList());
             case KIND_NOT_SET -> throw HeaderFields.bad("a command of the catalog that this version does not know");
         };
     }
@@ -123,27 +162,33 @@ public final class CatalogCodec {
                 .setLastNumber(state.lastNumber())
                 .setHosts(state.hosts().size())
                 .setGroups(state.groups().size())
+                .setFormat(state.upgraded() ? FORMAT : 0)
                 .build()
                 .writeDelimitedTo(out);
         for (HostEntry host : state.hosts()) {
-            toProto(host).writeDelimitedTo(out);
+            toProto(state.upgraded() ? host : host.inFirstFormat()).writeDelimitedTo(out);
         }
         for (GroupEntry group : state.groups()) {
-            toProto(group).writeDelimitedTo(out);
+            toProto(group, state.upgraded()).writeDelimitedTo(out);
         }
     }
 
     public static State read(InputStream in) throws IOException {
         HostProto.CatalogHead head = HostProto.CatalogHead.parseFrom(nextPart(in));
+        boolean upgraded = head.getFormat() == FORMAT;
+        if (!upgraded && head.getFormat() != 0) {
+            throw HeaderFields.bad("a catalog of format " + head.getFormat() + ", which this version does not know");
+        }
         List<HostEntry> hosts = new ArrayList<>();
         while (hosts.size() < head.getHosts()) {
             hosts.add(fromProto(HostProto.HostEntry.parseFrom(nextPart(in))));
         }
         List<GroupEntry> groups = new ArrayList<>();
         while (groups.size() < head.getGroups()) {
-            groups.add(fromProto(HostProto.GroupEntry.parseFrom(nextPart(in))));
+            GroupEntry group = fromProto(HostProto.GroupEntry.parseFrom(nextPart(in)));
+            groups.add(upgraded ? group : group.inFirstFormat());
         }
-        return new State(head.getLastNumber(), hosts, groups);
+        return new State(head.getLastNumber(), hosts, groups, upgraded);
     }
 
     /**
@@ -167,10 +212,17 @@ public final class CatalogCodec {
                 .addAllTypes(host.types())
                 .setGroupsMax(host.groupsMax())
                 .setRetired(host.retired())
+                .setZone(host.zone())
+                .setRole(
+                        switch (host.role()) {
+                            case UNKNOWN -> HostProto.HostRole.HOST_ROLE_UNSPECIFIED;
+                            case FULL -> HostProto.HostRole.HOST_ROLE_FULL;
+                            case WITNESS -> HostProto.HostRole.HOST_ROLE_WITNESS;
+                        })
                 .build();
     }
 
-    private static HostProto.GroupEntry toProto(GroupEntry group) {
+    private static HostProto.GroupEntry toProto(GroupEntry group, boolean upgraded) {
         HostProto.GroupEntry.Builder proto = HostProto.GroupEntry.newBuilder()
                 .setId(group.id())
                 .setType(group.type())
@@ -184,22 +236,54 @@ public final class CatalogCodec {
                     .setNumber(placement.number())
                     .setLeaving(placement.leaving());
         }
+        if (upgraded) {
+            proto.setReplicas(group.replicas()).setMoves(group.moves());
+            proto.getChangeBuilder()
+                    .setNumber(group.change().number())
+                    .addAllFormerHosts(group.change().formerHosts())
+                    .setFormerReplicas(group.change().formerReplicas())
+                    .setSmallest(group.change().smallest());
+        }
         return proto.build();
     }
 
     private static Create fromProto(HostProto.CatalogCommand.Create create) throws WireException {
-        if (create.getReplicas() < 1) {
-            throw HeaderFields.bad("a group of " + create.getReplicas() + " replicas");
-        }
-        return new Create(create.getType().intern(), create.getName(), create.getReplicas(), create.getHeardList());
+        return new Create(
+                create.getType().intern(),
+                create.getName(),
+                replicas(create),
+                create.getHeardList(),
+                create.getIsDefault());
     }
 
-    private static HostEntry fromProto(HostProto.HostEntry host) {
+    private static int replicas(HostProto.CatalogCommand.Create command) throws WireException {
+        if (command.getReplicas() < 1) {
+            throw HeaderFields.bad("a group of " + command.getReplicas() + " replicas");
+        }
+        return command.getReplicas();
+    }
+
+    private static HostEntry fromProto(HostProto.HostEntry host) throws WireException {
+        HostEntry.Role role = switch (host.getRole()) {
+            case HOST_ROLE_UNSPECIFIED -> HostEntry.Role.UNKNOWN;
+            case HOST_ROLE_FULL -> HostEntry.Role.FULL;
+            case HOST_ROLE_WITNESS -> HostEntry.Role.WITNESS;
+            case UNRECOGNIZED -> throw HeaderFields.bad("a host with the unknown role " + host.getRoleValue());
+        };
         return new HostEntry(
-                host.getId(), host.getStorageId(), host.getTypesList(), host.getGroupsMax(), host.getRetired());
+                host.getId(),
+                host.getStorageId(),
+                host.getTypesList(),
+                host.getGroupsMax(),
+                host.getRetired(),
+                host.getZone(),
+                role);
     }
 
     private static GroupEntry fromProto(HostProto.GroupEntry group) {
+        HostProto.GroupEntry.Change proto = group.getChange();
+        Change change = new Change(
+                proto.getNumber(), proto.getFormerHostsList(), proto.getFormerReplicas(), proto.getSmallest());
         return new GroupEntry(
                 group.getId(),
                 group.getType().intern(),
@@ -209,6 +293,9 @@ public final class CatalogCodec {
                         .map(one -> new GroupEntry.Placement(one.getMember(), one.getNumber(), one.getLeaving()))
                         .toList(),
                 group.getPreferred(),
-                group.getEnding());
+                group.getEnding(),
+                group.getReplicas(),
+                group.getMoves(),
+                change.equals(Change.NONE) ? Change.NONE : change); // Idle groups share one instance.
     }
 }

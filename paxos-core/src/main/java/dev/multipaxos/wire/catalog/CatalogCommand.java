@@ -5,14 +5,28 @@ import java.util.List;
 /**
  * A command that changes the catalog, which lists all groups and their replicas. Every command is idempotent. If a
  * command has a {@code heard} field, that field lists the hosts that the sender can reach.
+ *
+ * <p>{@link Upgrade} may be proposed only when the catalog's log has reached feature level 9. {@link Resize}, {@link
+ * Cancel}, {@link Dropped} and {@link Repair} may be proposed only after {@code Upgrade}.
  */
 public sealed interface CatalogCommand {
 
     /** Reports that a host has started. */
     record Announce(HostEntry host) implements CatalogCommand {}
 
-    /** Creates a group with this name on {@code replicas} hosts. */
-    record Create(String type, String name, int replicas, List<Integer> heard) implements CatalogCommand {}
+    /**
+     * Creates a group with this name on {@code replicas} hosts.
+     *
+     * @param isDefault whether the application has specified no number. {@code replicas} is then the number of hosts,
+     *     up to the default number, and the group grows when hosts join. Format 1 ignores this field
+     */
+    record Create(String type, String name, int replicas, List<Integer> heard, boolean isDefault)
+            implements CatalogCommand {
+
+        public Create(String type, String name, int replicas, List<Integer> heard) {
+            this(type, name, replicas, heard, false);
+        }
+    }
 
     /** Removes a group. With {@code force}, the group's name becomes available again immediately. */
     record Remove(String name, boolean force) implements CatalogCommand {}
@@ -25,7 +39,7 @@ public sealed interface CatalogCommand {
 
     /**
      * Reports that a move is complete: the group's members now match its remaining placements (the assignments of its
-     * replicas to hosts). {@code number} identifies the group's newest placement at the time when the move completed.
+     * replicas to hosts). {@code number} is the number of the change that has completed.
      */
     record Moved(int group, int number) implements CatalogCommand {}
 
@@ -37,6 +51,24 @@ public sealed interface CatalogCommand {
 
     /** Rebalances the groups evenly across the hosts. */
     record Spread(List<Integer> heard) implements CatalogCommand {}
+
+    /** Switches the catalog to format 2. {@code initialHosts} are the hosts that bootstrapped the cluster. */
+    record Upgrade(List<Integer> initialHosts) implements CatalogCommand {}
+
+    /** Changes the number of a group's replicas. */
+    record Resize(String name, int replicas, List<Integer> heard) implements CatalogCommand {}
+
+    /** Returns a group that is moving to its former hosts. The result is 0 if the group is not moving. */
+    record Cancel(String name) implements CatalogCommand {}
+
+    /**
+     * Reports that a group's log has permanently removed a member. This happens to a placement that is meant to stay if
+     * a move is cancelled too late.
+     */
+    record Dropped(int group, int member) implements CatalogCommand {}
+
+    /** Adds the replicas that groups lack, and moves replicas out of zones whose loss would stop a group. */
+    record Repair(List<Integer> heard) implements CatalogCommand {}
 
     /**
      * The result of a command.

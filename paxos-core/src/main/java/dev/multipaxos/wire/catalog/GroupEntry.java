@@ -11,11 +11,15 @@ import org.jspecify.annotations.Nullable;
  * @param id the group id, which is never reused
  * @param type the name of the group's type
  * @param name the group's name
- * @param founders the hosts on which the group was created, ascending
+ * @param founders the hosts on which the group was created, ascending. They determine the group's bootstrap
+ *     configuration, but not its current size
  * @param placements the group's replicas, oldest first
  * @param preferred the preferred leader's host; 0 if there is no preference
  * @param ending whether the group is being removed; if so, {@code placements} lists only the replicas that may still be
  *     running
+ * @param replicas the wanted number of replicas, or {@link #UNSTATED}
+ * @param moves how many changes of the group's hosts have been requested
+ * @param change the change of the group's hosts that is in progress
  */
 public record GroupEntry(
         int id,
@@ -24,7 +28,41 @@ public record GroupEntry(
         List<Integer> founders,
         List<Placement> placements,
         int preferred,
-        boolean ending) {
+        boolean ending,
+        int replicas,
+        int moves,
+        Change change) {
+
+    /** The number of replicas of a group that was created without a number. */
+    public static final int REPLICAS_DEFAULT = 3;
+
+    /** The maximum number of replicas that an application can request. */
+    public static final int REPLICAS_MAX = 9;
+
+    /**
+     * The value of {@code replicas} for a group of format 1 that may have been created with fewer replicas than the
+     * default only because there were too few hosts.
+     */
+    public static final int UNSTATED = 0;
+
+    /**
+     * A change of a group's hosts, which is also called a move. A request that arrives before the change is complete
+     * amends the change. The group's log may then contain the configuration of any of these requests.
+     *
+     * @param number the id of the membership change that carries out the latest request; 0 if there is no change
+     * @param formerHosts the hosts before the first request, ascending
+     * @param formerReplicas the value of {@code replicas} before the first request
+     * @param smallest the size of the smallest configuration that was requested. If a group is being removed and was
+     *     not moving, this is the size that the group had
+     */
+    public record Change(int number, List<Integer> formerHosts, int formerReplicas, int smallest) {
+
+        public static final Change NONE = new Change(0, List.of(), 0, 0);
+
+        public Change {
+            formerHosts = List.copyOf(formerHosts);
+        }
+    }
 
     /**
      * One assignment of a group's replica to a host.
@@ -33,7 +71,7 @@ public record GroupEntry(
      *     group has been moved, including the move that created this placement. Member ids are never reused, but with
      *     this formula a group can return to an earlier host under a new member id
      * @param number the number that identifies the placement in the host's data directory; it is unique on that host
-     * @param leaving whether another placement is replacing this one
+     * @param leaving whether the placement is deleted once the change in progress is complete
      */
     public record Placement(int member, int number, boolean leaving) {
 
@@ -62,7 +100,62 @@ public record GroupEntry(
         placements = List.copyOf(placements);
     }
 
-    /** {@return the newest placement on a host; null if there is none} */
+    /** Creates an entry of format 1, in which a group always has as many replicas as founders. */
+    public GroupEntry(
+            int id,
+            String type,
+            String name,
+            List<Integer> founders,
+            List<Placement> placements,
+            int preferred,
+            boolean ending) {
+        this(
+                id,
+                type,
+                name,
+                founders,
+                placements,
+                preferred,
+                ending,
+                founders.size(),
+                placements.stream().mapToInt(Placement::moves).max().orElse(0),
+                impliedChange(founders.size(), placements, ending));
+    }
+
+    private static Change impliedChange(int size, List<Placement> placements, boolean ending) {
+        if (ending) {
+            return new Change(0, List.of(), 0, size);
+        }
+        return placements.size() <= size
+                ? Change.NONE
+                : new Change(
+                        placements.get(placements.size() - 1).number(),
+                        hostsOf(placements.subList(0, size)),
+                        size,
+                        size);
+    }
+
+    private static List<Integer> hostsOf(List<Placement> some) {
+        return some.stream().map(Placement::host).sorted().toList();
+    }
+
+    /** {@return the entry of a new group} */
+    public static GroupEntry founded(int id, String type, String name, List<Integer> hosts, int replicas) {
+        List<Integer> founders = hosts.stream().sorted().toList();
+        List<Placement> placements =
+                founders.stream().map(host -> new Placement(host, id, false)).toList();
+        return new GroupEntry(id, type, name, founders, placements, 0, false, replicas, 0, Change.NONE);
+    }
+
+    /** {@return a copy without the information that format 1 cannot store} */
+    public GroupEntry inFirstFormat() {
+        return new GroupEntry(id, type, name, founders, placements, preferred, ending);
+    }
+
+    /**
+     * {@return the newest placement on a host; null if there is none} The host deletes the data of its older placements
+     * immediately.
+     */
     public @Nullable Placement on(int host) {
         for (int i = placements.size() - 1; i >= 0; i--) {
             if (placements.get(i).host() == host) {
@@ -78,47 +171,111 @@ public record GroupEntry(
     }
 
     public boolean isMoving() {
-        return !ending && placements.size() > founders.size();
+        return !ending && change.number() != 0;
     }
 
-    /** {@return the placements that are not being replaced} */
+    /** {@return the placements that remain after the change in progress} */
     public List<Placement> staying() {
         return placements.stream().filter(placement -> !placement.leaving()).toList();
     }
 
-    /** {@return the hosts of the placements that are not being replaced, in ascending order} */
+    /** {@return the hosts of the placements that remain after the change in progress, in ascending order} */
     public List<Integer> hosts() {
-        if (!ending && newest().moves() == 0) {
-            return founders;
-        }
-        return staying().stream().map(Placement::host).sorted().toList();
+        return !ending && moves == 0 ? founders : hostsOf(staying());
     }
 
-    /** {@return the group's quorum sizes} */
+    /** {@return the wanted number of replicas} */
+    public int wanted() {
+        return replicas == UNSTATED ? REPLICAS_DEFAULT : replicas;
+    }
+
+    /** {@return the number of replicas after the last change that is complete} */
+    public int actual() {
+        return isMoving() ? change.formerHosts().size() : placements.size();
+    }
+
+    /** {@return the group's quorum sizes after the change in progress} */
     public Quorums quorums() {
-        return Quorums.majority(founders.size());
-    }
-
-    public GroupEntry with(List<Placement> others) {
-        return new GroupEntry(id, type, name, founders, others, preferred, ending);
+        return Quorums.majority(hosts().size());
     }
 
     /**
-     * {@return a copy in which the group is moving from one host to another} The placement on the new host has the
-     * given number.
+     * {@return whether the remaining replicas of a group that is being removed may form a quorum} The catalog does not
+     * know which configuration is in effect, so it considers the former configuration and all requested ones.
      */
-    public GroupEntry moved(int from, int to, int number) {
-        List<Placement> all = new ArrayList<>(placements);
-        all.replaceAll(one -> one.host() == from ? new Placement(one.member(), one.number(), true) : one);
-        all.add(new Placement(to + Placement.IDS * (newest().moves() + 1), number, false));
-        return with(all).preferring(preferred == from ? to : preferred);
+    public boolean mayHaveQuorum() {
+        // A host that rebuilds its replica has an old and a new placement, but runs only one of them.
+        List<Integer> left = hostsOf(placements).stream().distinct().toList();
+        long former = left.stream().filter(change.formerHosts()::contains).count();
+        return 2 * left.size() > change.smallest()
+                || 2 * former > change.formerHosts().size();
+    }
+
+    /**
+     * {@return a copy in which the group is moving to the given hosts} A host that the group was about to leave keeps
+     * its placement.
+     *
+     * @param number the number of the change and of the new placements
+     */
+    public GroupEntry movingTo(List<Integer> hosts, int number) {
+        return changing(hosts, 0, number);
+    }
+
+    /** {@return a copy in which one of the group's hosts replaces its replica with a new, empty one} */
+    public GroupEntry rebuildingOn(int host, int number) {
+        return changing(hosts(), host, number);
+    }
+
+    private GroupEntry changing(List<Integer> hosts, int rebuilding, int number) {
+        List<Placement> all = new ArrayList<>();
+        for (Placement one : placements) {
+            boolean stays = hosts.contains(one.host()) && one.host() != rebuilding && one.equals(on(one.host()));
+            all.add(new Placement(one.member(), one.number(), !stays));
+        }
+        for (int host : hosts) {
+            if (host == rebuilding || on(host) == null) {
+                all.add(new Placement(host + Placement.IDS * (moves + 1), number, false));
+            }
+        }
+        List<Integer> before = hosts();
+        int leader = preferred == 0 || hosts.contains(preferred)
+                ? preferred
+                : hosts.stream()
+                        .filter(host -> !before.contains(host))
+                        .findFirst()
+                        .orElse(0);
+        Change amended = isMoving()
+                ? new Change(
+                        number,
+                        change.formerHosts(),
+                        change.formerReplicas(),
+                        Math.min(change.smallest(), hosts.size()))
+                : new Change(number, before, replicas, hosts.size());
+        return new GroupEntry(id, type, name, founders, all, leader, ending, replicas, moves + 1, amended);
+    }
+
+    /** {@return a copy in which the change in progress is complete} */
+    public GroupEntry settled() {
+        return new GroupEntry(id, type, name, founders, staying(), preferred, ending, replicas, moves, Change.NONE);
+    }
+
+    public GroupEntry wanting(int count) {
+        return new GroupEntry(id, type, name, founders, placements, preferred, ending, count, moves, change);
     }
 
     public GroupEntry preferring(int host) {
-        return new GroupEntry(id, type, name, founders, placements, host, ending);
+        return new GroupEntry(id, type, name, founders, placements, host, ending, replicas, moves, change);
     }
 
     public GroupEntry asEnding() {
-        return new GroupEntry(id, type, name, founders, placements, preferred, true);
+        Change last = ending || isMoving() ? change : new Change(0, List.of(), 0, placements.size());
+        return new GroupEntry(id, type, name, founders, placements, preferred, true, replicas, moves, last);
+    }
+
+    /** {@return a copy without the placements on a host} */
+    public GroupEntry endedOn(int host) {
+        List<Placement> left =
+                placements.stream().filter(one -> one.host() != host).toList();
+        return new GroupEntry(id, type, name, founders, left, preferred, ending, replicas, moves, change);
     }
 }

@@ -10,17 +10,44 @@ import java.util.List;
  * @param types the names of the group types that the host supports
  * @param groupsMax the maximum number of groups that the host accepts
  * @param retired whether the host is retired, which means that its groups are moved away and the host is then removed
+ * @param zone the host's failure domain; empty if it has none
+ * @param role whether the host runs state machines
  */
-public record HostEntry(int id, long storageId, List<String> types, int groupsMax, boolean retired) {
+public record HostEntry(
+        int id, long storageId, List<String> types, int groupsMax, boolean retired, String zone, Role role) {
 
     /** The maximum host id. */
     public static final int ID_MAX = 9_999;
+
+    /** The kind of replicas that a host keeps. */
+    public enum Role {
+        /** The host has not reported its role and its zone to a catalog of format 2. It counts as a full host. */
+        UNKNOWN,
+        /** The host runs the state machines of its groups. */
+        FULL,
+        /** The host votes and keeps the logs of its groups, which can be of any type. */
+        WITNESS
+    }
 
     public HostEntry {
         types = List.copyOf(types);
     }
 
+    /** Creates an entry of format 1. */
+    public HostEntry(int id, long storageId, List<String> types, int groupsMax, boolean retired) {
+        this(id, storageId, types, groupsMax, retired, "", Role.UNKNOWN);
+    }
+
+    public boolean isWitness() {
+        return role == Role.WITNESS;
+    }
+
     public HostEntry asRetired() {
-        return new HostEntry(id, storageId, types, groupsMax, true);
+        return new HostEntry(id, storageId, types, groupsMax, true, zone, role);
+    }
+
+    /** {@return a copy without the information that format 1 cannot store} */
+    public HostEntry inFirstFormat() {
+        return new HostEntry(id, storageId, types, groupsMax, retired);
     }
 }

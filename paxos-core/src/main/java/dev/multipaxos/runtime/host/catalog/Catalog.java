@@ -16,6 +16,8 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,12 +32,30 @@ public final class Catalog {
     private final Map<Integer, Integer> staying = new HashMap<>(); // The number of placements, by host.
     private final Map<Integer, Integer> leaving = new ConcurrentHashMap<>(); // The number of placements, by host.
     private final Queue<Integer> changed = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger moves = new AtomicInteger();
+    private final AtomicLong version = new AtomicLong();
+    private volatile boolean upgraded;
     private int lastNumber;
 
     // ---- any thread
 
     public @Nullable HostEntry host(int id) {
         return hosts.get(id);
+    }
+
+    public boolean isWitness(int host) {
+        HostEntry entry = hosts.get(host);
+        return entry != null && entry.isWitness();
+    }
+
+    /** {@return whether the catalog has format 2} */
+    public boolean isUpgraded() {
+        return upgraded;
+    }
+
+    /** {@return a local counter that grows whenever the catalog changes} */
+    public long version() {
+        return version.get();
     }
 
     /** {@return all hosts that have ever existed, in ascending order of id} */
@@ -61,9 +81,9 @@ public final class Catalog {
         return leaving.getOrDefault(host, 0);
     }
 
-    /** {@return how many moves are in progress} */
+    /** {@return how many groups are being moved or removed} */
     public int moves() {
-        return leaving.values().stream().mapToInt(Integer::intValue).sum();
+        return moves.get();
     }
 
     /**
@@ -90,11 +110,24 @@ public final class Catalog {
         return ++lastNumber;
     }
 
-    void put(HostEntry host) {
-        hosts.put(host.id(), host);
+    /** {@return whether any group has a replica on the host} */
+    boolean hasReplicas(int host) {
+        return staying.getOrDefault(host, 0) + leaving(host) > 0;
     }
 
-    void put(GroupEntry group) {
+    void upgrade() {
+        upgraded = true;
+        version.incrementAndGet();
+    }
+
+    /** In format 1, only the information that a snapshot stores is kept, here and for groups. */
+    void put(HostEntry host) {
+        hosts.put(host.id(), upgraded ? host : host.inFirstFormat());
+        version.incrementAndGet();
+    }
+
+    void put(GroupEntry entry) {
+        GroupEntry group = upgraded ? entry : entry.inFirstFormat();
         // Add the new counts before subtracting the old counts, so that a reader never sees zero for a host that has
         // groups.
         count(group, 1);
@@ -114,13 +147,15 @@ public final class Catalog {
     }
 
     private void count(GroupEntry group, int sign) {
+        version.incrementAndGet();
+        moves.addAndGet(group.isMoving() || group.ending() ? sign : 0);
         for (Placement placement : group.placements()) {
             (placement.leaving() || group.ending() ? leaving : staying).merge(placement.host(), sign, Integer::sum);
         }
     }
 
     CatalogCodec.State state() {
-        return new CatalogCodec.State(lastNumber, List.copyOf(hosts()), List.copyOf(groups()));
+        return new CatalogCodec.State(lastNumber, List.copyOf(hosts()), List.copyOf(groups()), upgraded);
     }
 
     /**
@@ -129,6 +164,7 @@ public final class Catalog {
      */
     void restore(CatalogCodec.State state) {
         lastNumber = state.lastNumber();
+        upgraded = state.upgraded();
         Set<Integer> gone = new TreeSet<>(groups.keySet());
         for (GroupEntry group : state.groups()) {
             gone.remove(group.id());

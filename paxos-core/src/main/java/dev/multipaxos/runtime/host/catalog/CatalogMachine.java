@@ -9,20 +9,24 @@ import dev.multipaxos.wire.catalog.CatalogCodec;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Announce;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
+import dev.multipaxos.wire.catalog.CatalogCommand.Cancel;
 import dev.multipaxos.wire.catalog.CatalogCommand.Create;
+import dev.multipaxos.wire.catalog.CatalogCommand.Dropped;
 import dev.multipaxos.wire.catalog.CatalogCommand.Ended;
 import dev.multipaxos.wire.catalog.CatalogCommand.Move;
 import dev.multipaxos.wire.catalog.CatalogCommand.Moved;
 import dev.multipaxos.wire.catalog.CatalogCommand.Prefer;
 import dev.multipaxos.wire.catalog.CatalogCommand.Remove;
+import dev.multipaxos.wire.catalog.CatalogCommand.Repair;
+import dev.multipaxos.wire.catalog.CatalogCommand.Resize;
 import dev.multipaxos.wire.catalog.CatalogCommand.Retire;
 import dev.multipaxos.wire.catalog.CatalogCommand.Spread;
+import dev.multipaxos.wire.catalog.CatalogCommand.Upgrade;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +35,9 @@ import java.util.function.Function;
 /**
  * The state machine of the {@link Catalog}. It holds the desired state. The hosts read that state, make the changes
  * that it requires, and report when they have finished ({@code docs/internals/hosts.md}).
+ *
+ * <p>Until the command {@link Upgrade}, the catalog has format 1, and hosts of earlier versions may execute the same
+ * log. Every command must then have the same effect and the same response, including its text, as in those versions.
  */
 public final class CatalogMachine implements StateMachine<CatalogCommand, Answer> {
 
@@ -85,8 +92,20 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             return inGroup(prefer.name(), group -> onPrefer(group, prefer.host()));
         } else if (command instanceof Retire retire) {
             return onRetire(retire);
+        } else if (command instanceof Spread spread) {
+            return onSpread(spread);
+        } else if (command instanceof Upgrade upgrade) {
+            return onUpgrade(upgrade);
+        } else if (!catalog.isUpgraded()) {
+            return Answer.notYet("the catalog has not been upgraded yet");
+        } else if (command instanceof Resize resize) {
+            return inGroup(resize.name(), group -> onResize(group, resize.replicas(), resize.heard()));
+        } else if (command instanceof Cancel cancel) {
+            return inGroup(cancel.name(), this::onCancel);
+        } else if (command instanceof Dropped dropped) {
+            return onDropped(dropped);
         }
-        return onSpread((Spread) command);
+        return onRepair((Repair) command);
     }
 
     private Answer inGroup(String name, Function<GroupEntry, Answer> change) {
@@ -112,39 +131,123 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
                     + " start the machine with an empty directory and a new id, by join(…), and call retire("
                     + host.id() + ")");
         }
+        if (known != null && !known.isWitness() && host.isWitness() && catalog.hasReplicas(host.id())) {
+            return Answer.refused(notAWitness(host.id()));
+        }
         catalog.put(known != null && known.retired() ? host.asRetired() : host);
         return Answer.done(0);
     }
 
+    /** {@return why a host that has full replicas cannot run as a witness} */
+    public static String notAWitness(int host) {
+        return "host " + host + " has full replicas, and cannot become a witness: start it without witness(). To"
+                + " replace it, join a witness with a new id and an empty directory, and call retire(" + host + ")";
+    }
+
+    /**
+     * Format 1 does not record whether the application has specified a group's size. By default, a group was created on
+     * all hosts if there were fewer than three. A small group that runs on all initial hosts is therefore assumed to
+     * want the default number of replicas. Any other group must have been given its size by the application.
+     */
+    private Answer onUpgrade(Upgrade upgrade) {
+        if (!catalog.isUpgraded()) {
+            catalog.upgrade();
+            List<Integer> initial = upgrade.initialHosts().stream()
+                    .filter(host -> !isRetired(host))
+                    .toList();
+            for (GroupEntry group : catalog.groups()) {
+                if (group.replicas() < GroupEntry.REPLICAS_DEFAULT
+                        && group.founders().containsAll(initial)) {
+                    catalog.put(group.wanting(GroupEntry.UNSTATED));
+                }
+            }
+        }
+        return Answer.done(0);
+    }
+
+    private boolean isRetired(int host) {
+        HostEntry entry = catalog.host(host);
+        return entry != null && entry.retired();
+    }
+
     private Answer onCreate(Create wanted) {
         GroupEntry known = catalog.group(wanted.name());
-        if (known != null && known.ending()) {
-            return Answer.notYet(named(known.name()) + " is being removed, which waits for hosts " + known.hosts());
-        } else if (known != null) {
-            return known.type().equals(wanted.type())
-                    ? Answer.done(known.id())
-                    : Answer.refused(named(known.name()) + " is there already, of type \"" + known.type()
-                            + "\" and not \"" + wanted.type() + "\"");
+        if (known != null) {
+            return onCreateAgain(known, wanted);
         } else if (!catalog.hasNumbers(1)) {
             return Answer.refused(NO_NUMBERS);
         }
-        PlacementPolicy placementPolicy = new PlacementPolicy(catalog, wanted.heard());
-        List<Integer> able = placementPolicy.hostsFor(wanted.type());
-        if (able.size() < wanted.replicas()) {
+        PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
+        boolean mayGrow = catalog.isUpgraded() && wanted.isDefault();
+        int replicas = mayGrow ? GroupEntry.REPLICAS_DEFAULT : wanted.replicas();
+        List<Integer> able = policy.hostsFor(wanted.type());
+        List<Integer> founders = policy.forNew(able, replicas);
+        if (able.size() < wanted.replicas() || founders.size() < (mayGrow ? 1 : replicas)) {
             long started =
                     catalog.hosts().stream().filter(host -> !host.retired()).count();
             return new Answer(
                     0,
-                    named(wanted.name()) + " needs " + wanted.replicas() + " hosts, and only " + able + " can take it"
-                            + placementPolicy.problems(wanted.type()),
-                    started < wanted.replicas());
+                    policy.shortage(named(wanted.name()), wanted.type(), wanted.replicas(), able),
+                    started < wanted.replicas() || (catalog.isUpgraded() && policy.unannounced() != 0));
+        } else if (policy.undescribed() != 0
+                || (policy.unannounced() != 0 && policy.zones().isCrowded(founders))) {
+            return joining(Math.max(policy.undescribed(), policy.unannounced()));
         }
-        List<Integer> founders = able.stream().limit(wanted.replicas()).sorted().toList();
         int id = catalog.nextNumber();
-        List<Placement> placements =
-                founders.stream().map(host -> new Placement(host, id, false)).toList();
-        catalog.put(new GroupEntry(id, wanted.type(), wanted.name(), founders, placements, 0, false));
+        catalog.put(GroupEntry.founded(id, wanted.type(), wanted.name(), founders, replicas));
         return Answer.done(id);
+    }
+
+    private static Answer joining(int host) {
+        return Answer.notYet("host " + host + " has not finished joining");
+    }
+
+    private Answer onCreateAgain(GroupEntry known, Create wanted) {
+        if (known.ending()) {
+            return Answer.notYet(named(known.name()) + " is being removed, which waits for hosts " + known.hosts());
+        } else if (!known.type().equals(wanted.type())) {
+            return Answer.refused(named(known.name()) + " is there already, of type \"" + known.type() + "\" and not \""
+                    + wanted.type() + "\"");
+        } else if (!catalog.isUpgraded() || wanted.isDefault() || wanted.replicas() == known.wanted()) {
+            return Answer.done(known.id());
+        } else if (known.replicas() == GroupEntry.UNSTATED
+                && wanted.replicas() == known.founders().size()) {
+            return onResize(known, wanted.replicas(), wanted.heard()); // The assumption of onUpgrade was wrong.
+        }
+        return Answer.refused(otherSize(known, wanted.replicas()));
+    }
+
+    /** {@return why a group that exists cannot be created with another number of replicas} */
+    public static String otherSize(GroupEntry group, int replicas) {
+        return named(group.name()) + " already exists with " + group.wanted() + " as its number of replicas, not "
+                + replicas + ": change the number with setReplicas, or call create without a number";
+    }
+
+    private Answer onResize(GroupEntry group, int replicas, List<Integer> heard) {
+        PlacementPolicy policy = new PlacementPolicy(catalog, heard);
+        List<Integer> hosts = policy.resized(group, replicas);
+        if (hosts.size() != replicas) {
+            return new Answer(
+                    0,
+                    policy.shortage(named(group.name()), group.type(), replicas, policy.hostsFor(group)),
+                    policy.unannounced() != 0);
+        } else if (hosts.equals(group.hosts())) {
+            catalog.put(group.wanting(replicas));
+        } else if (mayMove(group)) {
+            catalog.put(movingTo(group, hosts).wanting(replicas));
+        } else {
+            return Answer.refused(NO_NUMBERS);
+        }
+        return Answer.done(group.id());
+    }
+
+    private boolean mayMove(GroupEntry group) {
+        return catalog.hasNumbers(1) && group.moves() < Placement.MOVES_MAX;
+    }
+
+    private GroupEntry movingTo(GroupEntry group, List<Integer> hosts) {
+        GroupEntry moving = group.movingTo(hosts, catalog.nextNumber());
+        return catalog.isWitness(moving.preferred()) ? moving.preferring(0) : moving;
     }
 
     private Answer onRemove(Remove wanted) {
@@ -167,16 +270,11 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     private Answer onEnded(Ended report) {
         GroupEntry group = catalog.group(report.group());
         if (group != null && group.ending()) {
-            List<Placement> left = group.placements().stream()
-                    .filter(one -> one.host() != report.host())
-                    .toList();
-            // A host that rebuilds its replica has an old and a new placement, but the two are never group members at
-            // the same time.
-            long hosts = left.stream().map(Placement::host).distinct().count();
-            if (hosts < group.quorums().phase2()) {
-                catalog.remove(group.id());
+            GroupEntry left = group.endedOn(report.host());
+            if (left.mayHaveQuorum()) {
+                catalog.put(left);
             } else {
-                catalog.put(group.with(left));
+                catalog.remove(group.id());
             }
         }
         return Answer.done(report.group());
@@ -192,14 +290,17 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         }
         String problem = !hosts.contains(from)
                 ? "it is on hosts " + hosts
-                : from == to ? renewalProblem(group) : arrivalProblem(group, to);
+                : from == to ? renewalProblem(group) : arrivalProblem(group, from, to);
         if (!problem.isEmpty()) {
             return Answer.refused(
                     named(group.name()) + " cannot move from host " + from + " to host " + to + ": " + problem);
-        } else if (!catalog.hasNumbers(1) || group.newest().moves() == Placement.MOVES_MAX) {
+        } else if (!mayMove(group)) {
             return Answer.refused(NO_NUMBERS);
         }
-        catalog.put(group.moved(from, to, catalog.nextNumber()));
+        catalog.put(
+                from == to
+                        ? group.rebuildingOn(to, catalog.nextNumber())
+                        : movingTo(group, PlacementPolicy.replaced(hosts, from, to)));
         return Answer.done(group.id());
     }
 
@@ -208,22 +309,56 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
      * that host.
      */
     private static String renewalProblem(GroupEntry group) {
-        if (group.quorums().phase1() == group.founders().size()) {
+        if (group.quorums().phase1() == group.hosts().size()) {
             return "its other members are no majority";
         }
         return group.isMoving() ? "it is being moved" : "";
     }
 
-    private String arrivalProblem(GroupEntry group, int to) {
-        return group.on(to) != null
-                ? "it is on that host, or has not left it yet"
-                : new PlacementPolicy(catalog, List.of()).problem(to, group.type());
+    private String arrivalProblem(GroupEntry group, int from, int to) {
+        if (catalog.isUpgraded() ? group.hosts().contains(to) : group.on(to) != null) {
+            return "it is on that host" + (catalog.isUpgraded() ? " already" : ", or has not left it yet");
+        }
+        return new PlacementPolicy(catalog, List.of()).moveProblem(group, from, to);
+    }
+
+    /**
+     * The group's log may already contain the move, and the catalog cannot know. The return to the former hosts is
+     * therefore another change, and the placements of the cancelled move remain until that change is complete.
+     */
+    private Answer onCancel(GroupEntry group) {
+        if (!group.isMoving()) {
+            return Answer.done(0);
+        }
+        List<Integer> former = group.change().formerHosts();
+        List<Integer> retired = former.stream().filter(this::isRetired).toList();
+        if (!retired.isEmpty()) {
+            return Answer.refused("the move of " + named(group.name()) + " cannot be cancelled, because hosts "
+                    + retired + " are retired. Move the group to another host instead");
+        } else if (!mayMove(group)) {
+            return Answer.refused(NO_NUMBERS);
+        }
+        GroupEntry back = former.equals(group.hosts()) ? group : movingTo(group, former);
+        catalog.put(group.replicas() == GroupEntry.UNSTATED ? back : back.wanting(group.change().formerReplicas()));
+        return Answer.done(group.id());
+    }
+
+    /** A member that has been removed can never return, so its host gets a new placement. */
+    private Answer onDropped(Dropped report) {
+        GroupEntry group = catalog.group(report.group());
+        if (group != null
+                && group.isMoving()
+                && mayMove(group)
+                && group.staying().stream().anyMatch(one -> one.member() == report.member())) {
+            catalog.put(group.rebuildingOn(Placement.hostOf(report.member()), catalog.nextNumber()));
+        }
+        return Answer.done(report.group());
     }
 
     private Answer onMoved(Moved report) {
         GroupEntry group = catalog.group(report.group());
-        if (group != null && group.isMoving() && group.newest().number() == report.number()) {
-            catalog.put(group.with(group.staying()));
+        if (group != null && group.isMoving() && group.change().number() == report.number()) {
+            catalog.put(group.settled());
         }
         return Answer.done(report.group());
     }
@@ -232,6 +367,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         if (host != 0 && !group.hosts().contains(host)) {
             return Answer.refused(
                     "host " + host + " cannot lead " + named(group.name()) + ", which is on hosts " + group.hosts());
+        } else if (catalog.isWitness(host)) {
+            return Answer.refused("host " + host + " cannot lead " + named(group.name()) + ", because it is a witness");
         }
         catalog.put(group.preferring(host));
         return Answer.done(group.id());
@@ -240,63 +377,64 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     /** Retires the host only if all of its groups can be placed elsewhere. Otherwise nothing is changed. */
     private Answer onRetire(Retire wanted) {
         int from = wanted.host();
-        if (catalog.hosts().stream().allMatch(host -> host.retired() || host.id() == from)) {
-            return Answer.refused("host " + from + " cannot be retired, since no other would be left");
+        if (catalog.hosts().stream().allMatch(host -> host.retired() || host.isWitness() || host.id() == from)) {
+            return Answer.refused("host " + from + " cannot be retired, since no other would be left"
+                    + (catalog.hosts().stream().anyMatch(HostEntry::isWitness) ? ", except for witnesses" : ""));
         }
-        PlacementPolicy placementPolicy = new PlacementPolicy(catalog, wanted.heard());
-        Map<GroupEntry, Integer> targets = new LinkedHashMap<>();
+        PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
+        Map<GroupEntry, List<Integer>> targets = new LinkedHashMap<>();
         for (GroupEntry group : catalog.groups()) {
             if (!group.ending() && group.hosts().contains(from)) {
-                int to = placementPolicy.anotherFor(group);
-                if (to == 0) {
+                List<Integer> hosts = policy.without(group, from);
+                if (hosts.isEmpty() || group.moves() == Placement.MOVES_MAX) {
                     return Answer.notYet("host " + from + " cannot be retired: no other can take its place in "
                             + named(group.name()) + ", which is on hosts " + group.hosts()
-                            + placementPolicy.problems(group.type()) + ". Start a new host first, by join(…)");
+                            + policy.problems(group.type()) + ". Start a new host first, by join(…)"
+                            + (catalog.isUpgraded() ? ", or reduce the group's replicas with setReplicas" : ""));
                 }
-                placementPolicy.plan(from, to);
-                targets.put(group, to);
+                policy.plan(group.hosts(), hosts);
+                targets.put(group, hosts);
             }
         }
         if (!catalog.hasNumbers(targets.size())) {
             return Answer.refused(NO_NUMBERS);
         }
-        targets.forEach((group, to) -> catalog.put(group.moved(from, to, catalog.nextNumber())));
+        targets.forEach((group, hosts) -> catalog.put(movingTo(group, hosts)));
         HostEntry known = catalog.host(from);
         catalog.put(known == null ? new HostEntry(from, 0, List.of(), 0, true) : known.asRetired());
         return Answer.done(targets.size());
     }
 
     private Answer onSpread(Spread wanted) {
-        for (int host : wanted.heard()) {
-            if (catalog.host(host) == null) {
-                return Answer.notYet("host " + host + " has not finished joining");
-            }
+        PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
+        if (policy.unannounced() != 0 || policy.undescribed() != 0) {
+            return joining(policy.unannounced() != 0 ? policy.unannounced() : policy.undescribed());
         }
-        PlacementPolicy placementPolicy = new PlacementPolicy(catalog, wanted.heard());
-        int moves = 0;
-        for (int before = -1; before < moves; ) {
-            before = moves;
-            for (GroupEntry group : catalog.groups()) {
-                moves += !group.ending() && evenOut(group, placementPolicy, wanted.heard()) ? 1 : 0;
-            }
+        int moves = catalog.isUpgraded() ? moveAll(policy, policy::repaired) : 0;
+        for (int more = 1; more > 0; moves += more) {
+            more = moveAll(policy, policy::evenedOut);
         }
         return Answer.done(moves);
     }
 
-    private boolean evenOut(GroupEntry group, PlacementPolicy placementPolicy, List<Integer> heard) {
-        int from = group.hosts().stream()
-                .filter(host -> host != group.preferred())
-                .max(Comparator.comparingInt(placementPolicy::groupsOn))
-                .orElse(0);
-        int to = placementPolicy.anotherFor(group);
-        boolean helps = heard.contains(to)
-                && placementPolicy.groupsOn(from) > placementPolicy.groupsOn(to) + 1
-                && catalog.hasNumbers(1);
-        if (helps) {
-            placementPolicy.plan(from, to);
-            catalog.put(group.moved(from, to, catalog.nextNumber()));
+    /** A group that is moving is skipped, so that a repair does not interfere with a request of the application. */
+    private Answer onRepair(Repair wanted) {
+        PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
+        return Answer.done(moveAll(policy, group -> group.isMoving() ? group.hosts() : policy.repaired(group)));
+    }
+
+    /** Moves each group to the hosts that the function returns, and returns the number of moves. */
+    private int moveAll(PlacementPolicy policy, Function<GroupEntry, List<Integer>> target) {
+        int moves = 0;
+        for (GroupEntry group : catalog.groups()) {
+            List<Integer> hosts = group.ending() || !mayMove(group) ? group.hosts() : target.apply(group);
+            if (!hosts.equals(group.hosts())) {
+                policy.plan(group.hosts(), hosts);
+                catalog.put(movingTo(group, hosts));
+                moves++;
+            }
         }
-        return helps;
+        return moves;
     }
 
     @Override

@@ -2,32 +2,201 @@ package dev.multipaxos.runtime.host.catalog;
 
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.HostEntry;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses hosts for the groups that one catalog command creates or moves. Prefers reachable hosts. Among the reachable
- * hosts, it prefers the hosts that have the fewest groups.
+ * Chooses hosts for the groups that one catalog command creates or moves. The criteria are, in this order: the zone
+ * with the fewest replicas of the group, a reachable host, a full host instead of a witness, a host that already has
+ * the group's data, and the host with the fewest groups. Fewer than half of a group's replicas are on witnesses, so that
+ * every majority includes a full replica.
+ *
+ * <p>The choice is part of the replicated state machine: a different choice needs a new format of the catalog. Lists of
+ * a group's hosts are in ascending order.
  */
 final class PlacementPolicy {
 
     private final Catalog catalog;
+    private final Zones zones;
     private final List<Integer> heard;
     private final Map<Integer, Integer> groups; // Groups per host, including the moves planned by this command.
 
     PlacementPolicy(Catalog catalog, List<Integer> heard) {
         this.catalog = catalog;
+        this.zones = new Zones(catalog);
         this.heard = heard;
         this.groups = catalog.staying();
     }
 
-    int groupsOn(int host) {
+    Zones zones() {
+        return zones;
+    }
+
+    private int groupsOn(int host) {
         return groups.getOrDefault(host, 0);
     }
 
-    /** {@return the hosts that can accept a group of this type, best first} */
+    void plan(List<Integer> from, List<Integer> to) {
+        from.forEach(host -> groups.merge(host, -1, Integer::sum));
+        to.forEach(host -> groups.merge(host, 1, Integer::sum));
+    }
+
+    /** {@return a reachable host that is not in the catalog yet; 0 if there is none} */
+    int unannounced() {
+        return heard.stream()
+                .filter(host -> catalog.host(host) == null)
+                .findFirst()
+                .orElse(0);
+    }
+
+    /** {@return a reachable host that has not reported its zone and role since the upgrade; 0 if there is none} */
+    int undescribed() {
+        return catalog.hosts().stream()
+                .filter(host -> catalog.isUpgraded() && !host.retired() && host.role() == HostEntry.Role.UNKNOWN)
+                .map(HostEntry::id)
+                .filter(heard::contains)
+                .findFirst()
+                .orElse(0);
+    }
+
+    // ---- choices
+
+    /** {@return the hosts for a new group; fewer than requested if there are not enough} */
+    List<Integer> forNew(List<Integer> able, int replicas) {
+        return choose(List.of(), replicas, able, null);
+    }
+
+    /** {@return the hosts for a group with another number of replicas; fewer if there are not enough} */
+    List<Integer> resized(GroupEntry group, int replicas) {
+        return replicas < group.hosts().size()
+                ? choose(List.of(), replicas, group.hosts(), group)
+                : choose(group.hosts(), replicas, hostsFor(group), group);
+    }
+
+    /**
+     * {@return the hosts for a group that has to leave a host; empty if no other host can take its place} A host that
+     * was only about to become an additional replica needs no replacement.
+     */
+    List<Integer> without(GroupEntry group, int host) {
+        List<Integer> others = except(group.hosts(), host);
+        int size = group.hosts().size();
+        List<Integer> hosts = choose(others, size, except(hostsFor(group), host), group);
+        if (hosts.size() == size) {
+            return hosts;
+        }
+        hosts = choose(List.of(), others.size(), others, group);
+        return group.isMoving() && hosts.size() >= group.actual() ? hosts : List.of();
+    }
+
+    /**
+     * {@return the hosts for a group after it has gained the replicas that it lacks, and has left the zones that hold too
+     * many of its replicas} Only reachable hosts receive replicas. Replicas leave a zone only once every host has a
+     * zone, because a host without one may turn out to be in the same zone.
+     */
+    List<Integer> repaired(GroupEntry group) {
+        List<Integer> hosts = group.hosts();
+        if ((hosts.size() >= group.wanted() && !zones.isCrowded(hosts))
+                || !hosts.stream().allMatch(this::isDescribed)) {
+            return hosts;
+        }
+        List<Integer> able = hostsFor(group).stream()
+                .filter(host -> group.hosts().contains(host) || (heard.contains(host) && isDescribed(host)))
+                .toList();
+        hosts = choose(hosts, group.wanted(), able, group);
+        if (zones.isCrowded(hosts) && zones.hostsWithout().isEmpty()) {
+            List<Integer> afresh = choose(List.of(), hosts.size(), able, group);
+            return afresh.size() == hosts.size() && zones.mostInOne(afresh) < zones.mostInOne(hosts) ? afresh : hosts;
+        }
+        return hosts;
+    }
+
+    private boolean isDescribed(int host) {
+        HostEntry entry = catalog.host(host);
+        return entry != null && entry.role() != HostEntry.Role.UNKNOWN;
+    }
+
+    /**
+     * {@return the hosts for a group after one replica has moved to a host with fewer groups, if there is one} The
+     * replica keeps its role, and does not move to a zone with more replicas of the group.
+     */
+    List<Integer> evenedOut(GroupEntry group) {
+        List<Integer> hosts = group.hosts();
+        List<Integer> targets = hostsFor(group.type()).stream()
+                .filter(host -> group.on(host) == null && heard.contains(host))
+                .toList();
+        List<Integer> sources = except(hosts, group.preferred()).stream()
+                .sorted(Comparator.comparingInt(host -> -groupsOn(host)))
+                .toList();
+        for (int from : sources) {
+            List<Integer> others = except(hosts, from);
+            for (int to : targets) {
+                if (groupsOn(from) > groupsOn(to) + 1
+                        && catalog.isWitness(from) == catalog.isWitness(to)
+                        && zones.shared(to, others) <= zones.shared(from, others)) {
+                    return replaced(hosts, from, to);
+                }
+            }
+        }
+        return hosts;
+    }
+
+    /** {@return the kept hosts, and as many of the candidates as possible, up to a total of {@code size}} */
+    private List<Integer> choose(List<Integer> kept, int size, List<Integer> candidates, @Nullable GroupEntry group) {
+        for (int total = Math.min(size, kept.size() + candidates.size()); total > kept.size(); total--) {
+            List<Integer> hosts = new ArrayList<>(kept);
+            Comparator<Integer> order = order(hosts, group);
+            for (int left = total - kept.size(); left > 0; left--) {
+                boolean takesWitness = witnesses(hosts) < witnessesMax(total);
+                candidates.stream()
+                        .filter(host -> !hosts.contains(host) && (takesWitness || !catalog.isWitness(host)))
+                        .min(order)
+                        .ifPresent(hosts::add);
+            }
+            if (hosts.size() == total) {
+                return hosts.stream().sorted().toList();
+            }
+        }
+        return kept;
+    }
+
+    private Comparator<Integer> order(List<Integer> chosen, @Nullable GroupEntry group) {
+        return Comparator.<Integer>comparingInt(host -> zones.shared(host, chosen))
+                .thenComparing(host -> !heard.contains(host))
+                .thenComparing(catalog::isWitness)
+                .thenComparing(host -> group == null || host != group.preferred())
+                .thenComparing(
+                        host -> group == null || !group.change().formerHosts().contains(host))
+                .thenComparing(host -> group == null || group.on(host) == null)
+                .thenComparingInt(this::groupsOn)
+                .thenComparingInt(host -> host);
+    }
+
+    private long witnesses(List<Integer> hosts) {
+        return hosts.stream().filter(catalog::isWitness).count();
+    }
+
+    private static int witnessesMax(int replicas) {
+        return (replicas - 1) / 2;
+    }
+
+    private static List<Integer> except(List<Integer> hosts, int host) {
+        return hosts.stream().filter(other -> other != host).toList();
+    }
+
+    static List<Integer> replaced(List<Integer> hosts, int from, int to) {
+        return Stream.concat(except(hosts, from).stream(), Stream.of(to))
+                .sorted()
+                .toList();
+    }
+
+    // ---- candidates
+
+    /** {@return the hosts that can accept a group of this type; first the reachable ones with the fewest groups} */
     List<Integer> hostsFor(String type) {
         return catalog.hosts().stream()
                 .map(HostEntry::id)
@@ -37,30 +206,46 @@ final class PlacementPolicy {
                 .toList();
     }
 
-    /** {@return the best host that does not already have a replica of the group; 0 if there is none} */
-    int anotherFor(GroupEntry group) {
-        if (group.newest().moves() == GroupEntry.Placement.MOVES_MAX) {
-            return 0;
-        }
-        return hostsFor(group.type()).stream()
-                .filter(host -> group.on(host) == null)
-                .findFirst()
-                .orElse(0);
+    /** {@return the hosts that can keep or accept a replica of the group} */
+    List<Integer> hostsFor(GroupEntry group) {
+        return catalog.hosts().stream()
+                .map(HostEntry::id)
+                .filter(host -> problem(host, group).isEmpty())
+                .toList();
     }
 
-    void plan(int from, int to) {
-        groups.merge(from, -1, Integer::sum);
-        groups.merge(to, 1, Integer::sum);
+    /** {@return why a replica cannot move to a host that is not one of the group's hosts; empty if it can} */
+    String moveProblem(GroupEntry group, int from, int to) {
+        String problem = problem(to, group);
+        List<Integer> hosts = replaced(group.hosts(), from, to);
+        if (!problem.isEmpty() || hosts.equals(group.change().formerHosts())) {
+            return problem;
+        } else if (witnesses(hosts) > witnessesMax(hosts.size())) {
+            return "host " + to + " is a witness, and more than half of the group's replicas must be full replicas";
+        }
+        return zones.isCrowded(hosts) && zones.mostInOne(hosts) > zones.mostInOne(group.hosts())
+                ? "zone \"" + zones.of(to) + "\" would have " + zones.mostInOne(hosts) + " of its " + hosts.size()
+                        + " replicas, so the loss of that zone would stop the group"
+                : "";
+    }
+
+    /** In format 1, a group cannot return to a host before it has left that host. */
+    private String problem(int id, GroupEntry group) {
+        HostEntry host = catalog.host(id);
+        if (host == null || host.retired() || group.on(id) == null) {
+            return problem(id, group.type());
+        }
+        return catalog.isUpgraded() ? "" : "the group has not left host " + id + " yet";
     }
 
     /** {@return why a host cannot accept a group of this type; empty if it can} */
-    String problem(int id, String type) {
+    private String problem(int id, String type) {
         HostEntry host = catalog.host(id);
         if (host == null) {
             return "host " + id + " has never run";
         } else if (host.retired()) {
             return "host " + id + " is retired";
-        } else if (!host.types().contains(type)) {
+        } else if (!host.isWitness() && !host.types().contains(type)) {
             return "host " + id + " was started without the type \"" + type + "\"";
         }
         return groupsOn(id) < host.groupsMax()
@@ -70,11 +255,23 @@ final class PlacementPolicy {
 
     /** {@return why the non-retired hosts cannot accept the type, each reason preceded by a semicolon} */
     String problems(String type) {
-        return catalog.hosts().stream()
+        List<Integer> hosts = catalog.hosts().stream()
                 .filter(host -> !host.retired())
-                .map(host -> problem(host.id(), type))
-                .filter(problem -> !problem.isEmpty())
-                .map(problem -> "; " + problem)
-                .collect(Collectors.joining());
+                .map(HostEntry::id)
+                .toList();
+        List<Integer> witnesses = hosts.stream().filter(catalog::isWitness).toList();
+        return hosts.stream()
+                        .map(host -> problem(host, type))
+                        .filter(problem -> !problem.isEmpty())
+                        .map(problem -> "; " + problem)
+                        .collect(Collectors.joining())
+                + (witnesses.isEmpty()
+                        ? ""
+                        : "; hosts " + witnesses + " are witnesses, which must be fewer than half of a group's hosts");
+    }
+
+    /** {@return the message for a group that cannot get the given number of replicas} */
+    String shortage(String group, String type, int replicas, List<Integer> able) {
+        return group + " needs " + replicas + " hosts, and only " + able + " can take it" + problems(type);
     }
 }

@@ -1,0 +1,40 @@
+package dev.multipaxos.runtime.host.catalog;
+
+import dev.multipaxos.core.Quorums;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.catalog.GroupEntry;
+
+/** Derives a group's bootstrap configuration from the catalog alone, so that it is the same on every host. */
+public final class GroupFounding {
+
+    /**
+     * The maximum number of slots in flight for each group. This constant must never change. Its size has two costs.
+     * First, this many slots are filled with no-ops whenever a replica moves. Second, even an idle group keeps an
+     * in-memory buffer (the ring) with four times as many slots.
+     */
+    public static final int ALPHA = 32;
+
+    private GroupFounding() {}
+
+    /**
+     * {@return the bootstrap configuration of a group} It does not change when the group moves or is resized.
+     *
+     * @param hosts the bootstrap configuration of the catalog
+     * @param cluster the catalog's cluster id, which takes the place of each initial member's address
+     */
+    public static BootstrapConfig of(GroupEntry entry, BootstrapConfig hosts, long cluster) {
+        Quorums quorums = Quorums.majority(entry.founders().size());
+        String address = Long.toHexString(cluster).intern(); // All groups share one instance.
+        return new BootstrapConfig(
+                entry.id(),
+                ALPHA,
+                hosts.valueBytesMax(),
+                hosts.frameBytesMax(),
+                "majority",
+                quorums.phase1(),
+                quorums.phase2(),
+                entry.founders().stream()
+                        .map(founder -> new BootstrapConfig.Founder(founder, address))
+                        .toList());
+    }
+}

@@ -1,0 +1,84 @@
+package dev.multipaxos.runtime.host.catalog;
+
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Describes where the placement of the groups falls short. Groups with the same problem share one sentence, which
+ * does not name them.
+ *
+ * @param problems the problems by a key that stays the same while only the affected groups change
+ * @param isRepairable whether the command {@code Repair} would move a group
+ */
+public record PlacementSurvey(Map<String, String> problems, boolean isRepairable) {
+
+    /** The key of the problem that groups have fewer replicas than wanted. */
+    public static final String TOO_FEW = "replicas";
+
+    public static final PlacementSurvey NONE = new PlacementSurvey(Map.of(), false);
+
+    /** Examines all groups. Only the catalog's apply thread may call this. */
+    public static PlacementSurvey of(Catalog catalog, List<Integer> heard) {
+        if (!catalog.isUpgraded()) {
+            return NONE;
+        }
+        PlacementPolicy policy = new PlacementPolicy(catalog, heard);
+        Zones zones = policy.zones();
+        List<GroupEntry> small = new ArrayList<>();
+        Map<String, Integer> crowded = new TreeMap<>();
+        boolean isRepairable = false;
+        for (GroupEntry group : catalog.groups()) {
+            if (group.ending()) {
+                continue;
+            }
+            List<Integer> hosts = group.hosts();
+            isRepairable = isRepairable
+                    || (!group.isMoving() && !policy.repaired(group).equals(hosts));
+            if (group.actual() < group.wanted()) {
+                small.add(group);
+            }
+            List<Integer> current = group.isMoving() ? group.change().formerHosts() : hosts;
+            if (zones.isCrowded(current)) {
+crowded.merge(zones.largest(current), 1, Integer::sum);
+            }
+        }
+        Map<String, String> problems = new TreeMap<>();
+        if (!small.isEmpty()) {
+            problems.put(TOO_FEW, count(small.size()) + (small.size() == 1 ? " has" : " have") + " fewer replicas than wanted"
+                    + policy.problems(small.get(0).type()) + ". Groups grow automatically when enough hosts are reachable");
+        }
+        crowded.forEach((zone, groups) -> problems.put("zone " + zone, "the loss of zone \"" + zone + "\" would stop "
+                + count(groups) + ". Groups move automatically when hosts in at least three zones can take them"));
+        addHostProblems(catalog, zones, problems);
+        return new PlacementSurvey(problems, isRepairable);
+    }
+
+    private static void addHostProblems(Catalog catalog, Zones zones, Map<String, String> problems) {
+        List<Integer> hosts = catalog.hosts().stream()
+                .filter(host -> !host.retired())
+                .map(HostEntry::id)
+                .toList();
+        List<Integer> without = zones.hostsWithout();
+        if (!without.isEmpty() && without.size() < hosts.size()) {
+            problems.put(
+                    "hosts",
+                    "hosts " + without + " have no zone, but other hosts have one. Each of them counts"
+                            + " as a separate zone: restart them with their zones");
+        } else if (zones.isCrowded(hosts)) {
+            problems.put(
+                    "catalog",
+                    "zone \"" + zones.largest(hosts) + "\" has " + zones.mostInOne(hosts) + " of the "
+                            + hosts.size()
+                            + " hosts. Without that zone, the catalog has no majority, and no group can be"
+                            + " created, moved or removed: add hosts in other zones");
+        }
+    }
+
+    private static String count(int groups) {
+        return groups + (groups == 1 ? " group" : " groups");
+    }
+}
