@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param state the group's state on this host
  * @param hosts the ids of the hosts that run the group, in ascending order; if the group is moving between hosts, these
  *     are the hosts after the move
- * @param moving whether the group is moving between hosts
+ * @param moving whether the group is moving between hosts, or its number of replicas is changing
  * @param leader the host that leads the group, or 0 if this host knows no leader
  * @param leaderless how long the group has run here without a known leader; zero if a leader is known
  * @param chosenUpTo the last slot of the chosen (committed) prefix on this host
@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * @param slotsPerSecond the number of slots chosen in the last second
  * @param executing how long the state machine has been continuously busy; zero if it is idle
  * @param failure the error that stopped the group, or null if it has not failed
+ * @param replicas the number of replicas, including witnesses; if the group is moving, the number before the move
+ * @param wantedReplicas the number of replicas that the group should have. If the group has fewer, it grows as soon as
+ *     more hosts can take it
  */
 public record GroupStatus(
         String name,
@@ -33,7 +36,55 @@ public record GroupStatus(
         long behindSlots,
         long slotsPerSecond,
         Duration executing,
-        @Nullable Throwable failure) {
+        @Nullable Throwable failure,
+        int replicas,
+        int wantedReplicas) {
+
+    /**
+     * Creates the status of a group that has the wanted number of replicas.
+     *
+     * @param name the group's name
+     * @param type the name of the group's type
+     * @param state the group's state on this host
+     * @param hosts the ids of the hosts that run the group
+     * @param moving whether the group is moving between hosts
+     * @param leader the host that leads the group, or 0
+     * @param leaderless how long the group has run here without a known leader
+     * @param chosenUpTo the last slot of the chosen prefix on this host
+     * @param behindSlots the number of slots that are known to be chosen but are not yet applied here
+     * @param slotsPerSecond the number of slots chosen in the last second
+     * @param executing how long the state machine has been continuously busy
+     * @param failure the error that stopped the group, or null
+     */
+    public GroupStatus(
+            String name,
+            String type,
+            State state,
+            List<Integer> hosts,
+            boolean moving,
+            int leader,
+            Duration leaderless,
+            long chosenUpTo,
+            long behindSlots,
+            long slotsPerSecond,
+            Duration executing,
+            @Nullable Throwable failure) {
+        this(
+                name,
+                type,
+                state,
+                hosts,
+                moving,
+                leader,
+                leaderless,
+                chosenUpTo,
+                behindSlots,
+                slotsPerSecond,
+                executing,
+                failure,
+                hosts.size(),
+                hosts.size());
+    }
 
     /** The state of a group on a host. */
     public enum State {

@@ -1,6 +1,7 @@
 package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
@@ -55,8 +56,9 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Creates a group on the three hosts with the fewest groups, or on all hosts if there are fewer than three. The
-     * call has no effect if a group with this name and type exists.
+     * Creates a group with three replicas, in different zones and on the hosts with the fewest groups. If there are
+     * fewer than three hosts, the group starts with fewer replicas, and grows when hosts join. The call has no effect if
+     * a group with this name and type exists, whatever its number of replicas.
      *
      * @param type one of this host's types
      * @param name a case-sensitive name that is unique among the groups of all types
@@ -74,12 +76,13 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Creates a group with a given number of replicas. In all other respects, this method behaves like {@link
+     * Creates a group with a given number of replicas. The call fails with {@link PaxosException.NotExecuted} if too few hosts can take
+     * the group, or if the group exists with another number. In all other respects, this method behaves like {@link
      * #create(GroupType, String)}.
      *
      * @param type one of this host's types
      * @param name the name of the group
-     * @param replicas the number of hosts that run the group, from 1 to 9; the number cannot be changed later
+     * @param replicas the number of hosts that run the group, from 1 to 9; {@link PaxosGroup#setReplicas} changes it
      * @param <S> the type of the state machine
      * @param <C> the type of commands
      * @param <R> the type of results
@@ -88,9 +91,7 @@ public final class PaxosHost implements AutoCloseable {
      */
     public <S extends StateMachine<C, R>, C, R> CompletableFuture<PaxosGroup<S, C, R>> create(
             GroupType<S, C, R> type, String name, int replicas) {
-        if (replicas < 1 || replicas > 9) {
-            throw new IllegalArgumentException("replicas " + replicas + " must be between 1 and 9");
-        }
+        HostCalls.checkReplicas(replicas);
         PaxosGroup<S, C, R> group = group(type, name);
         return runtime.calls().create(type, name, replicas).thenApply(id -> group);
     }
@@ -146,7 +147,7 @@ public final class PaxosHost implements AutoCloseable {
     /**
      * Decommissions a host, which may be running or down. This method moves all of the host's groups to other hosts,
      * and then removes the host permanently. If too few hosts would remain, first add a host with {@link Builder#join}.
-     * The operation continues even if any host crashes.
+     * A group that was moving to the host returns to its former host if that is possible. The operation continues even if any host crashes.
      *
      * @param host the id of the host; the id cannot be reused afterwards
      * @return a future that completes once the host's data directory can be deleted. Its value is the number of groups
@@ -159,13 +160,24 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Moves groups until all reachable hosts run about the same number of groups. Use this method, for example, after
-     * adding a host.
+     * adding a host. Groups also get the replicas that they lack, and their replicas stay in different zones.
      *
      * @return a future that completes once no group is moving. Its value is the number of moves. The future fails in
      *     the same way as the future of {@link #retire}
      */
     public CompletableFuture<Integer> spread() {
         return runtime.calls().spread();
+    }
+
+    /**
+     * Reports where the placement of the groups falls short: groups that have fewer replicas than wanted, zones whose
+     * loss would stop groups or the catalog, and hosts that lack a zone. The result covers all hosts, and is about a
+     * second old. This method never blocks.
+     *
+     * @return one sentence for each problem; empty if there is none
+     */
+    public List<String> placementProblems() {
+        return runtime.placementProblems();
     }
 
     /** {@return the names of the groups on all hosts, oldest first, according to this host's copy of the catalog} */
@@ -306,8 +318,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Configures a host. {@link #storage}, {@link #transport}, {@link #types}, and either {@link #member} or {@link
-     * #join} are required.
+     * Configures a host. {@link #storage}, {@link #transport}, either {@link #member} or {@link #join}, and either
+     * {@link #types} or {@link #witness} are required.
      */
     public static final class Builder {
 
@@ -322,6 +334,7 @@ public final class PaxosHost implements AutoCloseable {
         private Limits limits = Limits.defaults();
         private Retention retention = Retention.defaults();
         private int version;
+        private boolean isWitness;
         private int groupsMax = 20_000;
         private HostListener listener = new HostListener() {};
 
@@ -331,8 +344,8 @@ public final class PaxosHost implements AutoCloseable {
          * Makes this host one of the initial hosts, like {@link PaxosNode.Builder#member}.
          *
          * @param id this host's id, from 1 to 9,999
-         * @param membership the initial hosts, without zones or custom quorums. Every initial host must be given the
-         *     same membership
+         * @param membership the initial hosts, without custom quorums. Every initial host must be given the same ids
+         *     and addresses. Zones determine where groups are placed, and can be added or changed at any restart
          * @return this builder
          */
         public Builder member(int id, Membership membership) {
@@ -347,7 +360,7 @@ public final class PaxosHost implements AutoCloseable {
          * the cluster automatically. Groups that are created or moved afterwards can be placed on it. A cluster can
          * have up to 64 hosts.
          *
-         * @param self this host's id and the address at which peers reach this host. The id must never have been used
+         * @param self this host's id, its zone if any, and the address at which peers reach this host. The id must never have been used
          *     by any host; 0 selects the next free id
          * @param seeds at least one {@code host:port} of a running host
          * @return this builder
@@ -373,6 +386,19 @@ public final class PaxosHost implements AutoCloseable {
          */
         public Builder types(GroupType<?, ?, ?>... more) {
             types.addAll(List.of(more));
+            return this;
+        }
+
+        /**
+         * Makes this host a witness. A witness votes in its groups and keeps their logs, but runs no state machines and
+         * leads no group. It takes groups of any type, and needs no {@link #types}. Fewer than half of a group's
+         * replicas are placed on witnesses. A host that has full replicas cannot be restarted as a witness. See {@code
+         * docs/guide/witnesses.md}.
+         *
+         * @return this builder
+         */
+        public Builder witness() {
+            this.isWitness = true;
             return this;
         }
 
@@ -499,8 +525,10 @@ public final class PaxosHost implements AutoCloseable {
             }
             HostSettings settings = new HostSettings(
                     id,
-                    self.initialMembers(),
-                    joinConfig,
+                    withoutZones(self.initialMembers()),
+                    joinConfig == null
+                            ? null
+                            : new JoinConfig(joinConfig.address(), Bytes.EMPTY, List.of(), joinConfig.seeds()),
                     self.listensOn(),
                     storage,
                     transport,
@@ -511,8 +539,27 @@ public final class PaxosHost implements AutoCloseable {
                     List.copyOf(types),
                     groupsMax,
                     listener,
-                    types.get(0).loader());
+                    types.isEmpty() ? null : types.get(0).loader(),
+                    zone(self),
+                    isWitness);
             return new PaxosHost(settings, self.address());
+        }
+
+        /** The catalog's quorums count hosts, because a zone of two hosts could vote only while both are running. */
+        private static Membership withoutZones(Membership hosts) {
+            return Membership.of(hosts.members().stream()
+                    .map(host -> new Member(host.id(), host.address()))
+                    .toList());
+        }
+
+        private String zone(MemberIdentityConfig self) {
+            return joinConfig != null
+                    ? joinConfig.zone()
+                    : self.initialMembers().members().stream()
+                            .filter(host -> host.id() == id)
+                            .findFirst()
+                            .orElseThrow()
+                            .zone();
         }
 
         private void addProblems(List<String> problems) {
@@ -522,12 +569,13 @@ public final class PaxosHost implements AutoCloseable {
             if (highest > HostEntry.ID_MAX) {
                 problems.add("host id " + highest + " must be at most " + HostEntry.ID_MAX);
             }
-            if ((membership != null && (!membership.zones().isEmpty() || membership.phase1() != 0))
-                    || (joinConfig != null && !joinConfig.zone().isEmpty())) {
-                problems.add("hosts use majority quorums and ignore zones when placing groups: remove the zones"
-                        + " and custom quorums");
+            if (membership != null && membership.phase1() != 0) {
+                problems.add("hosts use majority quorums: remove the custom quorums");
             }
-            if (types.isEmpty()) {
+            if (isWitness && founders.size() == 1) {
+                problems.add("a witness cannot bootstrap a cluster alone: at least one host must run state machines");
+            }
+            if (types.isEmpty() && !isWitness) {
                 problems.add("types(…) is missing: specify at least one GroupType");
             } else if (types.stream().map(GroupType::name).distinct().count() < types.size()) {
                 problems.add("each type needs a unique name: " + types);

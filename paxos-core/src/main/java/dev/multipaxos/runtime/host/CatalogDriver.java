@@ -6,14 +6,19 @@ import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.host.catalog.CatalogMachine;
+import dev.multipaxos.runtime.host.catalog.PlacementMonitor;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,8 +26,8 @@ import org.slf4j.event.Level;
 
 /**
  * Runs this host's node of the catalog, which is the replicated group that lists all hosts and groups. This class also
- * adds the host as a member of the catalog, announces that the host has started, reports completed work, and removes
- * retired hosts. If the catalog's node stops, the host stops. Owned by the host's event loop.
+ * adds the host as a member of the catalog, announces that the host has started, reports completed work, upgrades the
+ * catalog's format, requests the repair of placements, and removes retired hosts. If the catalog's node stops, the host stops. Owned by the host's event loop.
  */
 final class CatalogDriver implements PooledGroup {
 
@@ -34,11 +39,14 @@ final class CatalogDriver implements PooledGroup {
     private final GroupRuntime<CatalogCommand, Answer> node;
     private final JournalJob journal;
     private final NodeWork work;
+    private final PlacementMonitor placement;
+    private final WorkerPool.Task survey;
     private final ArrayDeque<CatalogCommand> reports = new ArrayDeque<>();
     private volatile boolean wakeRequested = true;
     private int reporting;
     private String refusal = ""; // The reason why the last membership change of the catalog failed.
-    private boolean hasAnnounced;
+    private boolean isAnnouncing;
+    private boolean hasRequestedUpgrade;
     private boolean isCurrent;
     private @Nullable MembershipChange change;
 
@@ -53,6 +61,8 @@ final class CatalogDriver implements PooledGroup {
                 node.assembly(),
                 host.workerPools().catalog(),
                 host.workerPools().catalog());
+        this.placement = new PlacementMonitor(host.catalog(), host.self(), loop.nowNanos());
+        this.survey = host.workerPools().catalog().task(this, this::survey);
         node.assembly().mailbox().wakeBy(this::requestTurn);
     }
 
@@ -89,22 +99,76 @@ final class CatalogDriver implements PooledGroup {
         reporting--;
         if (answer == null) {
             report(command);
-        } else if (command instanceof CatalogCommand.Announce && !isCurrent) {
+        } else if (command instanceof CatalogCommand.Announce) {
+            isAnnouncing = false;
+            checkRole();
             if (!answer.refusal().isEmpty()) {
                 throw new PaxosException.StorageRefused(
                         PaxosException.StorageRefused.Reason.LOST_MEMORY, answer.refusal());
+            } else if (!isCurrent) {
+                isCurrent = true;
+                loop.groupReconciler().onCurrent();
             }
-            isCurrent = true;
-            loop.groupReconciler().onCurrent();
         }
+    }
+
+    /** Prevents a witness from taking the place of full replicas, which the groups may depend on. */
+    void checkRole() {
+        if (host.settings().isWitness() && host.catalog().hasFullReplicas(host.self())) {
+            throw new IllegalStateException(CatalogMachine.notAWitness(host.self()));
+        }
+    }
+
+    /** Any thread may call this. */
+    List<String> placementProblems() {
+        return placement.problems();
+    }
+
+    private void survey() {
+        if (placement.survey()) {
+            host.mailbox().add(ignored -> report(new CatalogCommand.Repair(ableHosts())));
+        }
+    }
+
+    /** {@return the reachable hosts whose disks can take more replicas} */
+    private List<Integer> ableHosts() {
+        Peers peers = loop.peers();
+        return Stream.concat(peers.inTouch().stream(), Stream.of(host.self()))
+                .filter(id -> id == host.self()
+                        ? peers.isAble()
+                        : peers.get(id).lastStatus().able())
+                .toList();
+    }
+
+    /** Proposes format 2 once the catalog's log guarantees that every host can execute it. */
+    private void upgradeIfPossible() {
+        if (!hasRequestedUpgrade
+                && !host.catalog().isUpgraded()
+                && node.assembly().execution().levels().now().covers(FeatureLevels.HOSTS)) {
+            hasRequestedUpgrade = true;
+            report(new CatalogCommand.Upgrade(node.identity().founding().members().stream()
+                    .map(BootstrapConfig.Founder::node)
+                    .toList()));
+        }
+    }
+
+    /** {@return whether the catalog lacks this host's zone and role, which format 1 has discarded} */
+    private boolean isUndescribed() {
+        HostEntry own = host.catalog().host(host.self());
+        return host.catalog().isUpgraded() && own != null && own.role() == HostEntry.Role.UNKNOWN;
     }
 
     /** Runs the periodic checks, once per heartbeat. */
     void runChecks() {
         Register register = node.replica().register();
-        if (register.isMember(host.self()) && !hasAnnounced) {
-            hasAnnounced = true;
-            announce();
+        if (register.isMember(host.self())) {
+            upgradeIfPossible();
+            if (!isAnnouncing && (!isCurrent || isUndescribed())) {
+                announce();
+            }
+        }
+        if (isCurrent && placement.takeDue(ableHosts(), node.replica().isLeader(), loop.nowNanos())) {
+            survey.scheduleAfterPush();
         }
         if (journal.writer().space().level() != host.journal().space().level()) {
             host.writes().add(journal);
@@ -139,10 +203,15 @@ final class CatalogDriver implements PooledGroup {
     }
 
     private void announce() {
-        List<String> types =
-                host.settings().types().stream().map(GroupType::name).toList();
+        isAnnouncing = true;
+        HostSettings own = host.settings();
+        // A witness lists no types, so that a catalog of format 1 places no group on it.
+        List<String> types = own.isWitness()
+                ? List.of()
+                : own.types().stream().map(GroupType::name).toList();
+        HostEntry.Role role = own.isWitness() ? HostEntry.Role.WITNESS : HostEntry.Role.FULL;
         report(new CatalogCommand.Announce(new HostEntry(
-                host.self(), node.identity().storageId(), types, host.settings().groupsMax(), false)));
+                host.self(), node.identity().storageId(), types, own.groupsMax(), false, own.zone(), role)));
     }
 
     /**

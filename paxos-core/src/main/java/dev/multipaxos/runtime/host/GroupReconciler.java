@@ -1,6 +1,8 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -32,9 +34,13 @@ final class GroupReconciler {
 
     private static final long ARRIVING_NANOS = 60_000_000_000L;
 
+    private static final GroupType<WitnessStateMachine, Void, Void> WITNESS = GroupType.of(
+            "witness", name -> new WitnessStateMachine(), WitnessStateMachine.CODEC, WitnessStateMachine.CODEC);
+
     private final HostLoop loop;
     private final HostParts host;
     private final Map<String, HostedType<?, ?, ?>> types = new TreeMap<>();
+    private final @Nullable HostedType<?, ?, ?> witness; // On a witness, this replaces the type of every group.
     private final Map<Integer, HostedGroup<?, ?, ?>> byId = new ConcurrentHashMap<>();
     private final ArrayDeque<HostedGroup<?, ?, ?>> unfounded = new ArrayDeque<>();
     private final ArrayDeque<HostedGroup<?, ?, ?>> awaited = new ArrayDeque<>();
@@ -46,6 +52,7 @@ final class GroupReconciler {
     GroupReconciler(HostLoop loop, HostParts host) {
         this.loop = loop;
         this.host = host;
+        this.witness = host.settings().isWitness() ? new HostedType<>(host, WITNESS) : null;
         host.settings().types().forEach(type -> types.put(type.name(), new HostedType<>(host, type)));
     }
 
@@ -117,7 +124,7 @@ final class GroupReconciler {
      * host has already deleted. Opening that placement would restart a member that has forgotten its promises.
      */
     private void add(GroupEntry entry, Placement own) {
-        HostedType<?, ?, ?> type = types.get(entry.type());
+        HostedType<?, ?, ?> type = witness != null ? witness : types.get(entry.type());
         if (type == null) {
             String missing = "group \"" + entry.name() + "\" on host " + host.self() + " is of type \"" + entry.type()
                     + "\", but the host was started with only " + types.keySet() + ": add it with types(…)";
@@ -132,7 +139,10 @@ final class GroupReconciler {
         }
         HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, type, entry, own);
         byId.put(entry.id(), group);
-        if (host.journal().has(own.number())) {
+        // A restored directory has placements before its host has announced itself. They wait for the announcement,
+        // which binds the host id to this directory; otherwise a host could vote, be restored again, and vote without
+        // its promises.
+        if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null) {
             group.open();
         } else {
             (own.moves() == 0 ? unfounded : awaited).add(group);

@@ -148,6 +148,8 @@ final class GroupView {
                 behindSlots,
                 slotsPerSecond,
                 Duration.ofNanos(executingNanos),
-                failure);
+                failure,
+                entry.actual(),
+                entry.wanted());
     }
 }

@@ -7,6 +7,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.execution.CallFuture;
 import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.runtime.host.catalog.CatalogMachine;
 import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.wire.catalog.CatalogCommand;
@@ -19,8 +20,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +37,10 @@ public final class HostCalls {
     /** The maximum time that a call waits for groups to move. The moves continue even after the call has timed out. */
     private static final Duration MOVE_DEADLINE = Duration.ofHours(1);
 
-    private static final int REPLICAS = 3;
+    /** The number of election timeouts within which the catalog is upgraded if all hosts support format 2. */
+    private static final int UPGRADE_ELECTIONS = 8;
+
+    private static final int REPLICAS = GroupEntry.REPLICAS_DEFAULT;
     private static final int RETRY_HEARTBEATS = 4;
 
     private final HostLoop loop;
@@ -42,6 +48,7 @@ public final class HostCalls {
     private final Catalog catalog;
     private final BooleanSupplier isExecuting;
     private final Map<String, Integer> early = new ConcurrentHashMap<>(); // Waiting calls per unopened group.
+    private final AtomicReference<@Nullable Long> upgradeDueNanos = new AtomicReference<>();
 
     HostCalls(HostLoop loop) {
         this.loop = loop;
@@ -50,19 +57,57 @@ public final class HostCalls {
         this.isExecuting = () -> NodeThread.isDoing(host.workerPools().apply());
     }
 
-    /**
-     * Implements {@link dev.multipaxos.PaxosHost#create}. If {@code replicas} is 0, the group gets three replicas, or
-     * one replica per host if there are fewer than three hosts.
-     */
+    /** Implements {@link dev.multipaxos.PaxosHost#create}. If {@code replicas} is 0, the default applies. */
     public CompletableFuture<Integer> create(GroupType<?, ?, ?> type, String name, int replicas) {
-        return admitAndRun(() -> replicas(replicas)
-                .thenCompose(
-                        count -> ask(() -> new CatalogCommand.Create(type.name(), name, count, reachableHosts()))));
+        return admitAndRun(() -> afterFirstUpgrade()
+                .thenCompose(ignored -> replicas(replicas))
+                .thenCompose(count ->
+                        ask(() -> new CatalogCommand.Create(type.name(), name, count, reachableHosts(), replicas == 0)))
+                .thenApply(id -> {
+                    GroupEntry entry = catalog.group(id); // A catalog of format 1 does not compare the numbers.
+                    if (replicas != 0 && entry != null && !catalog.isUpgraded() && entry.wanted() != replicas) {
+                        throw new PaxosException.NotExecuted(CatalogMachine.otherSize(entry, replicas));
+                    }
+                    return id;
+                }));
     }
 
     /**
-     * Returns the requested number of replicas, or by default one per host, up to three. The group keeps this number
-     * permanently, so the count of hosts must not be too low. It therefore includes hosts that are still joining, and
+     * Gives the catalog the time to switch to format 2, so that the first groups of a new cluster are placed with regard
+     * to zones and witnesses. While some hosts run an earlier version, only the first calls after a start are delayed.
+     */
+    private CompletableFuture<Boolean> afterFirstUpgrade() {
+        if (catalog.isUpgraded()) {
+            return CompletableFuture.completedFuture(true);
+        }
+        return current(host.timing().callDeadline()).thenCompose(ignored -> {
+            upgradeDueNanos.compareAndSet(null, upgradeDeadlineNanos());
+            return await(catalog::isUpgraded, Objects.requireNonNull(upgradeDueNanos.get()));
+        });
+    }
+
+    private long upgradeDeadlineNanos() {
+        return deadlineNanos(host.timing().electionTimeout().multipliedBy(UPGRADE_ELECTIONS));
+    }
+
+    /** Proposes a command that hosts of earlier versions cannot read. */
+    private CompletableFuture<Integer> askUpgraded(String call, Supplier<CatalogCommand> command) {
+        return current(host.timing().callDeadline())
+                .thenCompose(ignored -> await(catalog::isUpgraded, upgradeDeadlineNanos()))
+                .thenCompose(
+                        isUpgraded -> isUpgraded
+                                ? ask(command)
+                                : CompletableFuture.failedFuture(
+                                        new PaxosException.NotExecuted(
+                                                call + " is not available until"
+                                                        + " hosts " + hosts()
+                                                        + " have all been running at the same time with a library of"
+                                                        + " feature level 9 or higher: upgrade and start them, or retire those that are lost")));
+    }
+
+    /**
+     * Returns the requested number of replicas, or by default one per host, up to three. In format 1, the group keeps
+     * this number, so the count of hosts must not be too low. It therefore includes hosts that are still joining, and
      * is taken only after the local catalog has caught up.
      */
     private CompletableFuture<Integer> replicas(int wanted) {
@@ -95,12 +140,52 @@ public final class HostCalls {
         return admitAndRun(() -> current(host.timing().callDeadline())
                 .thenRun(() -> checkRenewal(name, from, to))
                 .thenCompose(ignored -> ask(() -> new CatalogCommand.Move(name, from, to)))
-                .thenCompose(id -> until(
+                .thenCompose(id -> moved(
                         id,
-                        () -> !isMoving(id),
-                        MOVE_DEADLINE,
-                        () -> "group \"" + name + "\" is still moving: it needs a majority of its hosts, and host "
-                                + to)));
+                        name,
+                        entry -> entry.hosts().contains(to) || !entry.hosts().contains(from))));
+    }
+
+    /** Implements {@link dev.multipaxos.PaxosGroup#setReplicas}. */
+    public CompletableFuture<Integer> setReplicas(String name, int replicas) {
+        checkReplicas(replicas);
+        return admitAndRun(() -> askUpgraded(
+                        "setReplicas", () -> new CatalogCommand.Resize(name, replicas, reachableHosts()))
+                .thenCompose(id -> moved(id, name, entry -> entry.hosts().size() == replicas)));
+    }
+
+    /** Throws an {@link IllegalArgumentException} if a group cannot have this number of replicas. */
+    public static void checkReplicas(int replicas) {
+        if (replicas < 1 || replicas > GroupEntry.REPLICAS_MAX) {
+            throw new IllegalArgumentException(
+                    "replicas " + replicas + " must be between 1 and " + GroupEntry.REPLICAS_MAX);
+        }
+    }
+
+    /** Implements {@link dev.multipaxos.PaxosGroup#cancelMove}. */
+    public CompletableFuture<Boolean> cancelMove(String name) {
+        return admitAndRun(() -> askUpgraded("cancelMove", () -> new CatalogCommand.Cancel(name))
+                .thenCompose(id -> {
+                    GroupEntry now = catalog.group(id);
+                    return now == null
+                            ? CompletableFuture.completedFuture(id)
+                            : moved(id, name, entry -> entry.hosts().equals(now.hosts()));
+                })
+                .thenApply(id -> id != 0));
+    }
+
+    /** Waits until a group has stopped moving, and fails if a later request has undone the caller's. */
+    private CompletableFuture<Integer> moved(int id, String name, Predicate<GroupEntry> isAsRequested) {
+        Supplier<String> unfinished = () -> "group \"" + name + "\" is still moving: it needs a majority of its former"
+                + " hosts, and all of its new hosts. If a new host is lost, call cancelMove or retire";
+        return until(id, () -> !isMoving(id), MOVE_DEADLINE, unfinished).thenApply(ignored -> {
+            GroupEntry entry = catalog.group(id);
+            if (entry != null && !entry.ending() && !isAsRequested.test(entry)) {
+                throw new PaxosException.NotExecuted("the change of group \"" + name + "\" was cancelled or replaced"
+                        + " by a later one; the group is on hosts " + entry.hosts());
+            }
+            return id;
+        });
     }
 
     /**
@@ -193,12 +278,15 @@ public final class HostCalls {
 
     // ---- calls of a group
 
-    /** {@return the group of this name and type on this host, in any state; null if there is none} */
+    /** {@return the group of this name and type on this host, in any state; null if there is none, or if this
+     * host is a witness} */
     @SuppressWarnings("unchecked") // Type names are unique within a host.
     public <S extends StateMachine<C, R>, C, R> @Nullable HostedGroup<S, C, R> find(
             GroupType<S, C, R> type, String name) {
         GroupEntry entry = catalog.group(name);
-        return entry == null || !entry.type().equals(type.name())
+        return entry == null
+                        || !entry.type().equals(type.name())
+                        || host.settings().isWitness()
                 ? null
                 : (HostedGroup<S, C, R>) loop.groupReconciler().get(entry.id());
     }
@@ -255,7 +343,11 @@ public final class HostCalls {
 
     private boolean isPlacedHere(GroupType<?, ?, ?> type, String name) {
         GroupEntry entry = catalog.group(name);
-        return entry != null && !entry.ending() && entry.type().equals(type.name()) && entry.on(host.self()) != null;
+        return entry != null
+                && !entry.ending()
+                && entry.type().equals(type.name())
+                && entry.on(host.self()) != null
+                && !host.settings().isWitness();
     }
 
     private <S extends StateMachine<C, R>, C, R> HostedGroup.Open<S, C, R> open(GroupType<S, C, R> type, String name) {
@@ -287,9 +379,12 @@ public final class HostCalls {
             return new PaxosException.NotHere(
                     "group \"" + name + "\" is of type \"" + entry.type() + "\", not of " + type, List.of());
         }
+        List<Integer> full =
+                entry.hosts().stream().filter(id -> !catalog.isWitness(id)).toList();
         return new PaxosException.NotHere(
-                "group \"" + name + "\" runs on hosts " + entry.hosts() + ", and this is host " + host.self(),
-                entry.hosts());
+                "group \"" + name + "\" runs on hosts " + full + ", and this is host " + host.self()
+                        + (host.settings().isWitness() ? ", a witness" : ""),
+                full);
     }
 
     // ---- steps

@@ -71,6 +71,7 @@ public final class HostRuntime {
         this.loop = new HostLoop(parts);
         this.calls = new HostCalls(loop);
         this.threads = new NodeThreads(parts.self(), parts.settings().loader());
+        loop.catalog().checkRole();
         loop.groupReconciler().follow();
     }
 
@@ -149,7 +150,7 @@ public final class HostRuntime {
                 CatalogMachine.COMMANDS,
                 CatalogMachine.ANSWERS,
                 settings.joinConfig(),
-                0));
+                settings.isWitness() ? -1 : 0)); // A full host takes over if a witness leads the catalog.
         if (completed.node() > HostEntry.ID_MAX) {
             throw new IOException("the next host id is " + completed.node() + ", but the maximum is " + HostEntry.ID_MAX
                     + ": specify an id that was never used, with join(new Member(id, address), …)");
@@ -218,6 +219,11 @@ public final class HostRuntime {
 
     public Catalog catalog() {
         return parts.catalog();
+    }
+
+    /** Implements {@link dev.multipaxos.PaxosHost#placementProblems}. */
+    public List<String> placementProblems() {
+        return loop.catalog().placementProblems();
     }
 
     /** {@return the groups on this host, in no particular order} */

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param groupsMax the maximum number of groups
  * @param listener receives the host's events
  * @param loader the class loader for application code; null to use the class loader of the thread that starts the host
+ * @param zone the host's failure domain; empty if it has none
+ * @param isWitness whether the host keeps only the logs of its groups
  */
 public record HostSettings(
         int host,
@@ -44,7 +46,48 @@ public record HostSettings(
         List<GroupType<?, ?, ?>> types,
         int groupsMax,
         HostListener listener,
-        @Nullable ClassLoader loader) {
+        @Nullable ClassLoader loader,
+        String zone,
+        boolean isWitness) {
+
+    public HostSettings {
+        version = isWitness ? Integer.MAX_VALUE : version; // A witness supports every application version.
+    }
+
+    /** Creates the settings of a host that has no zone and is not a witness. */
+    public HostSettings(
+            int host,
+            Membership membership,
+            @Nullable JoinConfig joinConfig,
+            String bind,
+            DurableStorage storage,
+            Transport transport,
+            Timing timing,
+            Limits limits,
+            Retention retention,
+            int version,
+            List<GroupType<?, ?, ?>> types,
+            int groupsMax,
+            HostListener listener,
+            @Nullable ClassLoader loader) {
+        this(
+                host,
+                membership,
+                joinConfig,
+                bind,
+                storage,
+                transport,
+                timing,
+                limits,
+                retention,
+                version,
+                types,
+                groupsMax,
+                listener,
+                loader,
+                "",
+                false);
+    }
 
     /**
      * {@return the retention settings of each node} The nodes neither schedule nor verify their own snapshots, because

@@ -520,12 +520,11 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
      * progress.
      */
     private boolean move(GroupLoop node, Replica replica) {
-        int number = entry.newest().number();
-        if (ReplicaMover.isDone(entry, replica.register())
-                && replica.register().isMember(own.member())
-                && reported != number) {
+        int number = entry.change().number();
+        CatalogCommand report = ReplicaMover.report(entry, replica.register());
+        if (report != null && replica.register().isMember(own.member()) && reported != number) {
             reported = number;
-            loop.catalog().report(new CatalogCommand.Moved(entry.id(), number));
+            loop.catalog().report(report);
         }
         Input.Change change = ReplicaMover.next(host, loop.peers(), entry, replica);
         node.handle(change == null ? new Input.Change(null) : change);

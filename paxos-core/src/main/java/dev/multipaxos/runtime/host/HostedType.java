@@ -9,7 +9,6 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Configuration;
-import dev.multipaxos.core.Quorums;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ChosenMembers;
@@ -19,6 +18,7 @@ import dev.multipaxos.runtime.execution.SnapshotInput;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.GroupStart;
 import dev.multipaxos.runtime.group.Wiring;
+import dev.multipaxos.runtime.host.catalog.GroupFounding;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
 import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.InterruptFlag;
@@ -33,7 +33,6 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.stored.SnapshotCodec;
@@ -53,13 +52,6 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the result type
  */
 final class HostedType<S extends StateMachine<C, R>, C, R> {
-
-    /**
-     * The maximum number of slots in flight for each group. This constant must never change. Its size has two costs.
-     * First, this many slots are filled with no-ops whenever a replica moves. Second, even an idle group keeps an
-     * in-memory buffer (the ring) with four times as many slots.
-     */
-    private static final int ALPHA = 32;
 
     /** After each start of the host, this many snapshots of this group type are verified by a test restore. */
     private static final int VERIFIED_SNAPSHOTS = 16;
@@ -90,7 +82,6 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     private final NodeListener listener;
     private final Limits limits;
     private final Retention retention;
-    private final String cluster;
     private final AtomicInteger verificationsLeft = new AtomicInteger(VERIFIED_SNAPSHOTS);
     private final GroupStateMachineReuseCheck made = new GroupStateMachineReuseCheck();
     private volatile boolean makesNewOnes;
@@ -101,9 +92,8 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         this.type = type;
         this.meters = new Meters(host.self(), host.time());
         this.listener = ListenerDispatcher.toMeters(host.self(), meters);
-        this.limits = host.limits().withAlpha(ALPHA).withRing(4 * ALPHA);
+        this.limits = host.limits().withAlpha(GroupFounding.ALPHA).withRing(4 * GroupFounding.ALPHA);
         this.retention = host.settings().nodeRetention();
-        this.cluster = Long.toHexString(host.catalogNode().identity().cluster());
     }
 
     GroupType<S, C, R> type() {
@@ -189,9 +179,10 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
                 return COMPARE_MILLIS + id * 7L % COMPARE_MILLIS;
             }
         };
+        NodeIdentity catalog = host.catalogNode().identity();
         return GroupStart.open(
                 config,
-                MemberStart.of(founding(entry)),
+                MemberStart.of(GroupFounding.of(entry, catalog.founding(), catalog.cluster())),
                 environment.apply(config),
                 wiring,
                 GroupStart.Progress.ignored());
@@ -205,27 +196,6 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Derives the group's bootstrap configuration from the catalog alone, so that the configuration is the same on
-     * every host. The catalog is the replicated list of all groups. In the configuration, the address field of each
-     * initial member holds the catalog's cluster id.
-     */
-    private BootstrapConfig founding(GroupEntry entry) {
-        BootstrapConfig hosts = host.catalogNode().identity().founding();
-        Quorums quorums = entry.quorums();
-        return new BootstrapConfig(
-                entry.id(),
-                ALPHA,
-                hosts.valueBytesMax(),
-                hosts.frameBytesMax(),
-                "majority",
-                quorums.phase1(),
-                quorums.phase2(),
-                entry.founders().stream()
-                        .map(founder -> new BootstrapConfig.Founder(founder, cluster))
-                        .toList());
-    }
-
-    /**
      * Verifies a snapshot by restoring it into a new state machine. The check is skipped once enough snapshots have
      * passed it, which shows that {@code restore} can read the output of {@code writeTo}. The check is also skipped for
      * a state machine with its own store, because such a state machine recovers from its store and needs no snapshot on
@@ -234,7 +204,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
      * @throws StorageException if the snapshot cannot be restored
      */
     void prove(String name, SnapshotStore.Reader snapshot) throws StorageException {
-        if (type.isStored() || verificationsLeft.get() <= 0) {
+        if (type.isStored() || host.settings().isWitness() || verificationsLeft.get() <= 0) {
             return;
         }
         try {

@@ -91,6 +91,7 @@ final class LeaderBalancer {
         for (int id : peers.inTouch()) {
             Peer peer = peers.get(id);
             if (peer.lastStatus().able()
+                    && !host.catalog().isWitness(id)
                     && peer.steadyTicks()
                             >= (long) STEADY_ELECTIONS * host.timing().electionTicks()) {
                 loads.put(id, peer.lastStatus().load());

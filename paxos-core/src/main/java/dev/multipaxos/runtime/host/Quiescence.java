@@ -189,15 +189,18 @@ final class Quiescence {
      */
     private boolean canElect() {
         Register register = replica.register();
-        if (entry.isMoving()
-                || !register.isSettled()
-                || !register.isMember(entry.newest().member())) {
+        if (entry.isMoving() || !register.isSettled() || !hasPlacedMembers(register.members())) {
             return true;
         }
         Claim unheard = highestClaim(false);
         boolean mayLead = unheard != null && !unheard.ballot().isBelow(replica.promised());
         return hasQuorum(
                 unheard != null && mayLead ? Placement.hostOf(unheard.ballot().node()) : 0);
+    }
+
+    private boolean hasPlacedMembers(Configuration members) {
+        return members.size() == entry.placements().size()
+                && entry.placements().stream().allMatch(one -> members.contains(one.member()));
     }
 
     /**
@@ -235,6 +238,7 @@ final class Quiescence {
             }
             boolean can = isInTouch(one.member())
                     && replica.register().isMember(one.member())
+                    && !host.catalog().isWitness(one.host())
                     && (peer == null ? peers.isAble() : peer.lastStatus().able());
             long rank = one.host() == entry.preferred()
                     ? Long.MAX_VALUE

@@ -6,6 +6,7 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
+import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostEntry;
@@ -15,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Changes a group's membership to match the catalog, which lists the group's placements (its replicas on the hosts).
- * The group's current leader makes the change, and keeps no state for it. Placements have increasing numbers, and each
- * membership change uses the number of the newest placement as its id. A leader with an outdated catalog therefore
+ * The group's current leader makes the change, and keeps no state for it. The catalog gives its requests increasing
+ * numbers, and each membership change uses the number of its request as its id. A leader with an outdated catalog therefore
  * cannot undo a later change.
  */
 final class ReplicaMover {
@@ -24,11 +25,25 @@ final class ReplicaMover {
     private ReplicaMover() {}
 
     /**
-     * {@return whether the group's log shows that the move is complete, so that the departing replicas are no longer
-     * needed}
+     * {@return what the leader has to report to the catalog; null if there is nothing} Both reports make the hosts
+     * delete replicas, so they are made only when the group's log shows that those replicas are no longer needed.
      */
-    static boolean isDone(GroupEntry entry, Register register) {
-        return register.isSettled() && lastChange(register) == entry.newest().number();
+    static @Nullable CatalogCommand report(GroupEntry entry, Register register) {
+        if (register.isSettled() && lastChange(register) == entry.change().number()) {
+            return new CatalogCommand.Moved(entry.id(), entry.change().number());
+        }
+        Placement dropped = dropped(entry, register);
+        return dropped == null || lastChange(register) > entry.change().number()
+                ? null // If the log is ahead, the local catalog is outdated.
+                : new CatalogCommand.Dropped(entry.id(), dropped.member());
+    }
+
+    /** {@return a placement that is meant to stay, although a cancelled move has already removed its member} */
+    private static @Nullable Placement dropped(GroupEntry entry, Register register) {
+        return entry.staying().stream()
+                .filter(one -> register.isRemoved(one.member()))
+                .findFirst()
+                .orElse(null);
     }
 
     private static long lastChange(Register register) {
@@ -42,7 +57,9 @@ final class ReplicaMover {
      */
     static Input.@Nullable Change next(HostParts host, Peers peers, GroupEntry entry, Replica replica) {
         Register register = replica.register();
-        if (!register.isSettled() || lastChange(register) >= entry.newest().number()) {
+        if (!register.isSettled()
+                || lastChange(register) >= entry.change().number()
+                || dropped(entry, register) != null) {
             return null;
         }
         List<Voter> voters = new ArrayList<>();
@@ -63,6 +80,6 @@ final class ReplicaMover {
             }
         }
         Configuration members = new Configuration(entry.quorums(), voters);
-        return new Input.Change(new Value.Reconfigure(entry.newest().number(), register.version(), members), unable);
+        return new Input.Change(new Value.Reconfigure(entry.change().number(), register.version(), members), unable);
     }
 }

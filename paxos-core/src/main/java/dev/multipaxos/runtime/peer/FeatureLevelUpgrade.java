@@ -6,6 +6,7 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.FeatureLevels;
@@ -167,9 +168,12 @@ public final class FeatureLevelUpgrade {
      * The library level is raised only when a feature needs it. This node's state machine may use events while other
      * members still run an older state machine that cannot handle them. Events are therefore enabled only after all
      * members have reached this node's application version. The same applies to services, whose level includes events.
+     * The hosts' catalog uses neither, so it does not wait for an application version.
      */
     private FeatureLevels wanted(FeatureLevels common) {
-        if (servesRequests
+        if (isCatalog() && common.covers(FeatureLevels.HOSTS)) {
+            return common.asRaised().raisedTo(FeatureLevels.HOSTS);
+        } else if (servesRequests
                 && common.covers(FeatureLevels.SERVICES)
                 && identity.levels().version() <= common.version()) {
             return common.asRaised().raisedTo(FeatureLevels.SERVICES);
@@ -180,9 +184,14 @@ public final class FeatureLevelUpgrade {
         return events ? common.asRaised().raisedTo(FeatureLevels.EVENTS) : common.asRaised();
     }
 
+    private boolean isCatalog() {
+        return identity.group() == BootstrapConfig.CATALOG;
+    }
+
     private static boolean isNoMore(FeatureLevels levels, FeatureLevels known) {
         return (!levels.covers(FeatureLevels.EVENTS) || known.covers(FeatureLevels.EVENTS))
                 && (!levels.covers(FeatureLevels.SERVICES) || known.covers(FeatureLevels.SERVICES))
+                && (!levels.covers(FeatureLevels.HOSTS) || known.covers(FeatureLevels.HOSTS))
                 && levels.version() <= known.version()
                 && levels.valueBytes() <= known.valueBytes()
                 && levels.frameBytes() <= known.frameBytes();
@@ -221,8 +230,9 @@ public final class FeatureLevelUpgrade {
     }
 
     private String named(FeatureLevels levels) {
-        if (servesRequests && !levels.covers(FeatureLevels.SERVICES)) {
-            return levels + ", and a library below feature level " + FeatureLevels.SERVICES.level();
+        FeatureLevels needed = isCatalog() ? FeatureLevels.HOSTS : FeatureLevels.SERVICES;
+        if ((servesRequests || isCatalog()) && !levels.covers(needed)) {
+            return levels + ", and a library below feature level " + needed.level();
         }
         return levels + (usesEvents && !levels.covers(FeatureLevels.EVENTS) ? ", and a library without timers" : "");
     }

@@ -35,7 +35,7 @@ public final class Catalog {
     private final AtomicInteger moves = new AtomicInteger();
     private final AtomicLong version = new AtomicLong();
     private volatile boolean upgraded;
-    private int lastNumber;
+    private volatile int lastNumber;
 
     // ---- any thread
 
@@ -46,6 +46,16 @@ public final class Catalog {
     public boolean isWitness(int host) {
         HostEntry entry = hosts.get(host);
         return entry != null && entry.isWitness();
+    }
+
+    /** {@return whether a host has announced itself, is not a witness, and has a replica of any group} */
+    public boolean hasFullReplicas(int host) {
+        return groups().stream().anyMatch(group -> group.on(host) != null) && host(host) != null && !isWitness(host);
+    }
+
+    /** {@return the highest number that a group, a placement or a change has received} */
+    public int lastNumber() {
+        return lastNumber;
     }
 
     /** {@return whether the catalog has format 2} */
@@ -107,12 +117,9 @@ public final class Catalog {
     }
 
     int nextNumber() {
-        return ++lastNumber;
-    }
-
-    /** {@return whether any group has a replica on the host} */
-    boolean hasReplicas(int host) {
-        return staying.getOrDefault(host, 0) + leaving(host) > 0;
+        int next = lastNumber + 1;
+        lastNumber = next;
+        return next;
     }
 
     void upgrade() {
@@ -160,11 +167,13 @@ public final class Catalog {
 
     /**
      * Replaces the current state with a later state. The entries are replaced one at a time, so that a concurrent
-     * reader always finds a group that exists in both states.
+     * reader always finds a group that exists in both states. A reader sees a host's role before the host's groups, and
+     * a host's retirement only after the groups that have yet to leave the host.
      */
     void restore(CatalogCodec.State state) {
         lastNumber = state.lastNumber();
         upgraded = state.upgraded();
+        state.hosts().stream().filter(host -> !host.retired()).forEach(this::put);
         Set<Integer> gone = new TreeSet<>(groups.keySet());
         for (GroupEntry group : state.groups()) {
             gone.remove(group.id());

@@ -131,7 +131,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
                     + " start the machine with an empty directory and a new id, by join(…), and call retire("
                     + host.id() + ")");
         }
-        if (known != null && !known.isWitness() && host.isWitness() && catalog.hasReplicas(host.id())) {
+        if (catalog.isUpgraded() && host.isWitness() && catalog.hasFullReplicas(host.id())) {
             return Answer.refused(notAWitness(host.id()));
         }
         catalog.put(known != null && known.retired() ? host.asRetired() : host);
@@ -339,7 +339,10 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             return Answer.refused(NO_NUMBERS);
         }
         GroupEntry back = former.equals(group.hosts()) ? group : movingTo(group, former);
-        catalog.put(group.replicas() == GroupEntry.UNSTATED ? back : back.wanting(group.change().formerReplicas()));
+        catalog.put(
+                group.replicas() == GroupEntry.UNSTATED
+                        ? back
+                        : back.wanting(group.change().formerReplicas()));
         return Answer.done(group.id());
     }
 

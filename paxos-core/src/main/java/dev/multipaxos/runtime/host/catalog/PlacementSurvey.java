@@ -43,16 +43,21 @@ public record PlacementSurvey(Map<String, String> problems, boolean isRepairable
             }
             List<Integer> current = group.isMoving() ? group.change().formerHosts() : hosts;
             if (zones.isCrowded(current)) {
-crowded.merge(zones.largest(current), 1, Integer::sum);
+                crowded.merge(zones.largest(current), 1, Integer::sum);
             }
         }
         Map<String, String> problems = new TreeMap<>();
         if (!small.isEmpty()) {
-            problems.put(TOO_FEW, count(small.size()) + (small.size() == 1 ? " has" : " have") + " fewer replicas than wanted"
-                    + policy.problems(small.get(0).type()) + ". Groups grow automatically when enough hosts are reachable");
+            problems.put(
+                    TOO_FEW,
+                    count(small.size()) + (small.size() == 1 ? " has" : " have") + " fewer replicas than wanted"
+                            + policy.problems(small.get(0).type())
+                            + ". Groups grow automatically when enough hosts are reachable");
         }
-        crowded.forEach((zone, groups) -> problems.put("zone " + zone, "the loss of zone \"" + zone + "\" would stop "
-                + count(groups) + ". Groups move automatically when hosts in at least three zones can take them"));
+        crowded.forEach((zone, groups) -> problems.put(
+                "zone " + zone,
+                "the loss of zone \"" + zone + "\" would stop " + count(groups)
+                        + ". Groups move automatically when hosts in at least three zones can take them"));
         addHostProblems(catalog, zones, problems);
         return new PlacementSurvey(problems, isRepairable);
     }
