@@ -169,17 +169,6 @@ public final class PaxosHost implements AutoCloseable {
         return runtime.calls().spread();
     }
 
-    /**
-     * Reports where the placement of the groups falls short: groups that have fewer replicas than wanted, zones whose
-     * loss would stop groups or the catalog, and hosts that lack a zone. The result covers all hosts, and is about a
-     * second old. This method never blocks.
-     *
-     * @return one sentence for each problem; empty if there is none
-     */
-    public List<String> placementProblems() {
-        return runtime.placementProblems();
-    }
-
     /** {@return the names of the groups on all hosts, oldest first, according to this host's copy of the catalog} */
     public List<String> names() {
         return runtime.catalog().groups().stream()

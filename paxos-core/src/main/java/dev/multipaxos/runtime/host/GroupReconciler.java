@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;

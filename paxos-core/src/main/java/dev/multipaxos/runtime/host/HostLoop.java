@@ -350,7 +350,7 @@ final class HostLoop implements Job, HostMonitor.Source {
 
     @Override
     public List<String> placementProblems() {
-        return List.of();
+        return catalog.placementProblems();
     }
 
     @Override

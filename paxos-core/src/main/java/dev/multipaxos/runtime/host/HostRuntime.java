@@ -221,11 +221,6 @@ public final class HostRuntime {
         return parts.catalog();
     }
 
-    /** Implements {@link dev.multipaxos.PaxosHost#placementProblems}. */
-    public List<String> placementProblems() {
-        return loop.catalog().placementProblems();
-    }
-
     /** {@return the groups on this host, in no particular order} */
     public Collection<HostedGroup<?, ?, ?>> groups() {
         return loop.groupReconciler().all();

@@ -268,8 +268,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
 
     /** Handles a change to the group's catalog entry. */
     void follow(GroupEntry now) {
-        if (now.isMoving()
-                && (!entry.isMoving() || now.newest().number() != entry.newest().number())) {
+        if (now.isMoving() && now.change().number() != entry.change().number()) {
             view.beginMove(loop.nowNanos());
         }
         entry = now;

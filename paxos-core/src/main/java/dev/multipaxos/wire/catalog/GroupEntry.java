@@ -184,6 +184,12 @@ public record GroupEntry(
         return !ending && moves == 0 ? founders : hostsOf(staying());
     }
 
+    /** {@return the hosts that receive a new replica in the change in progress, in ascending order} */
+    public List<Integer> arriving() {
+        return hostsOf(
+                placements.stream().skip(actual()).filter(one -> !one.leaving()).toList());
+    }
+
     /** {@return the wanted number of replicas} */
     public int wanted() {
         return replicas == UNSTATED ? REPLICAS_DEFAULT : replicas;

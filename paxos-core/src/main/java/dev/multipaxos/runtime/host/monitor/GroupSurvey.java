@@ -121,7 +121,7 @@ public final class GroupSurvey {
         boolean lags = group.lagSeconds() >= LAG_SECONDS || status.behindSlots() > LAG_SLOTS;
         flag(lags && !isStalled, Reason.GROUPS_LAGGING, status.behindSlots(), group);
         // A replica that is moving to this host has no leader until the group's leader adds it.
-        boolean isArriving = status.moving() && group.entry().newest().host() == catalog.node();
+        boolean isArriving = status.moving() && group.entry().arriving().contains(catalog.node());
         long withoutLeader = status.leaderless().toSeconds();
         flag(withoutLeader >= STALL_SECONDS && !isArriving, Reason.GROUPS_LEADERLESS, withoutLeader, group);
     }
@@ -132,7 +132,7 @@ public final class GroupSurvey {
         flag(missing > 0, Reason.GROUPS_UNDER_REPLICATED, missing, group);
         List<Integer> hosts = status.hosts();
         if (status.moving()) {
-            long limit = isReachable(group.entry().newest().host()) ? MOVE_SECONDS : MOVE_TO_UNREACHABLE_SECONDS;
+            long limit = unreachable(group.entry().arriving()) == 0 ? MOVE_SECONDS : MOVE_TO_UNREACHABLE_SECONDS;
             flag(group.moveSeconds() >= limit, Reason.MOVES_STUCK, group.moveSeconds(), group);
             hosts = group.entry().placements().stream()
                     .map(GroupEntry.Placement::host)
@@ -231,7 +231,7 @@ public final class GroupSurvey {
             case GROUPS_LAGGING -> amount + " slots and " + group.lagSeconds() + " s behind";
             case GROUPS_UNDER_REPLICATED ->
                 (status.hosts().size() - amount) + " of " + status.hosts().size() + " replicas are reachable";
-            case MOVES_STUCK -> "moving to host " + group.entry().newest().host() + " for " + amount + " s";
+            case MOVES_STUCK -> "moving to hosts " + status.hosts() + " for " + amount + " s";
             default -> "";
         };
         return text.length() > EXAMPLE_CHARS_MAX ? text.substring(0, EXAMPLE_CHARS_MAX) + "…" : text;

@@ -121,8 +121,8 @@ class GroupSurveyTest {
 
     @Test
     void a_move_is_stuck_sooner_if_its_destination_is_unreachable() {
-        Consumer<Group> toFour = group -> group.entry = group.entry.moved(3, 4, 2);
-        Consumer<Group> toFive = group -> group.entry = group.entry.moved(3, 5, 2);
+        Consumer<Group> toFour = group -> group.entry = group.entry.movingTo(List.of(1, 2, 4), 2);
+        Consumer<Group> toFive = group -> group.entry = group.entry.movingTo(List.of(1, 2, 5), 2);
 
         assertThat(reasons(toFour.andThen(group -> group.move = 599))).isEmpty();
         assertThat(reasons(toFour)).containsExactly(Reason.MOVES_STUCK);

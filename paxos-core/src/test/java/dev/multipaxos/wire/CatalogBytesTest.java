@@ -1,0 +1,80 @@
+package dev.multipaxos.wire;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.catalog.CatalogCodec;
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostEntry;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests the encodings of format 2 of the catalog, which must never change. {@link HostBytesTest} has format 1. */
+class CatalogBytesTest {
+
+    private static final HostEntry WITNESS = new HostEntry(2, 0x77, List.of(), 9, false, "z", HostEntry.Role.WITNESS);
+    private static final String WITNESS_HEX = "0802 117700000000000000 2009 32017a 3802";
+
+    private static byte[] hex(String text) {
+        return HexFormat.of().parseHex(text.replace(" ", ""));
+    }
+
+    private static CatalogCodec.State read(byte[] bytes) throws IOException {
+        return CatalogCodec.read(new ByteArrayInputStream(bytes));
+    }
+
+    private static void assertCommand(CatalogCommand command, String golden) throws IOException {
+        assertThat(CatalogCodec.encode(command).toArray()).inHexadecimal().isEqualTo(hex(golden));
+        assertThat(CatalogCodec.decodeCommand(Bytes.wrap(hex(golden)))).isEqualTo(command);
+    }
+
+    @Test
+    void commands_match_their_golden_bytes() throws IOException {
+        assertCommand(new CatalogCommand.Announce(WITNESS), "0a12" + WITNESS_HEX);
+        assertCommand(
+                new CatalogCommand.Announce(new HostEntry(1, 0, List.of(), 0, false, "", HostEntry.Role.FULL)),
+                "0a04 0801 3801");
+        assertCommand(new CatalogCommand.Create("t", "a", 1, List.of(1), true), "120d 0a0174 120161 1801 220101 2801");
+        assertCommand(new CatalogCommand.Upgrade(List.of(1, 2)), "5204 0a020102");
+        assertCommand(new CatalogCommand.Resize("a", 5, List.of(1)), "5a08 120161 1805 220101");
+        assertCommand(new CatalogCommand.Cancel("a"), "6203 0a0161");
+        assertCommand(new CatalogCommand.Dropped(5, 10_002), "6a05 0805 10924e");
+        assertCommand(new CatalogCommand.Repair(List.of(1)), "7203 120101");
+    }
+
+    @Test
+    void a_resize_to_no_replicas_and_an_unknown_role_are_refused() {
+        for (String bytes : List.of("5a03 120161", "0a04 0801 3803")) {
+            assertThatThrownBy(() -> CatalogCodec.decodeCommand(Bytes.wrap(hex(bytes))))
+                    .isInstanceOf(WireException.class);
+        }
+    }
+
+    @Test
+    void the_state_matches_its_golden_bytes_and_truncations_and_later_formats_are_refused() throws IOException {
+        GroupEntry group = GroupEntry.founded(5, "t", "a", List.of(1), 3)
+                .movingTo(List.of(1, 2), 6)
+                .wanting(2);
+        CatalogCodec.State state = new CatalogCodec.State(6, List.of(WITNESS), List.of(group), true);
+        byte[] golden = hex("08 0806 1001 1801 2002 12" + WITNESS_HEX
+                + "27 0805 120174 1a0161 220101 2a0408011005 2a0508924e1006 4002 4801 5209 0806 120101 1803 2002");
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+
+        CatalogCodec.write(state, out);
+
+        assertThat(out.toByteArray()).inHexadecimal().isEqualTo(golden);
+        assertThat(read(golden)).isEqualTo(state);
+        for (int length = 0; length < golden.length; length++) {
+            byte[] part = Arrays.copyOf(golden, length);
+            assertThatThrownBy(() -> read(part)).isInstanceOf(IOException.class);
+        }
+        assertThatThrownBy(() -> read(hex("02 2003"))).hasMessageContaining("a catalog of format 3");
+    }
+}
