@@ -4,6 +4,7 @@ import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,19 @@ final class LeaderBalancer {
 
     private static final long LEADERLESS_NANOS = 5_000_000_000L;
 
+    /** For this long, a leader that an operator has chosen is exempt from balancing and from the group's preference. */
+    private static final long PINNED_NANOS = 600_000_000_000L;
+
+    /** The load that a host reports while it is drained. No host transfers leadership to a host with this load. */
+    private static final long DRAINED_LOAD = 1L << 52;
+
+    /** The maximum number of transfers per second while this host is drained. */
+    private static final int DRAIN_TRANSFERS_MAX = 500;
+
     private final HostParts host;
+    private final Map<Integer, Long> pinnedUntilNanos = new HashMap<>(); // By group id.
+    private long drainedUntilNanos;
+    private boolean isDrained;
     private final Peers peers;
     private final long electionNanos;
     private long load;
@@ -55,9 +68,23 @@ final class LeaderBalancer {
         this.electionNanos = host.timing().electionTimeout().toNanos();
     }
 
-    /** {@return the total weight of the groups that this host leads} */
+    /** {@return the load to report to the other hosts: normally the total weight of the groups that this host leads} */
     long load() {
-        return load;
+        return isDrained ? DRAINED_LOAD : load;
+    }
+
+    /** Keeps the leadership of a group on this host for a while, because an operator has transferred it here. */
+    void pin(int group, long nowNanos) {
+        pinnedUntilNanos.put(group, nowNanos + PINNED_NANOS);
+    }
+
+    /** Transfers all leadership to other hosts and keeps it there for the given time. A time of 0 ends a drain. */
+    void drain(long nanos, long nowNanos) {
+        isDrained = nanos > 0;
+        drainedUntilNanos = nowNanos + nanos;
+        if (isDrained) {
+            pinnedUntilNanos.clear();
+        }
     }
 
     void rebalance(Collection<HostedGroup<?, ?, ?>> groups, long nowNanos) {
@@ -76,12 +103,38 @@ final class LeaderBalancer {
             }
         }
         Map<Integer, Long> loads = eligibleHostLoads();
+        pinnedUntilNanos.values().removeIf(until -> nowNanos - until >= 0);
+        led.removeIf(group -> pinnedUntilNanos.containsKey(group.entry().id()));
+        isDrained &= nowNanos - drainedUntilNanos < 0;
+        if (isDrained) {
+            handOverAll(led, loads, nowNanos);
+            return;
+        }
         unevenChecks = loads.values().stream().anyMatch(other -> other < MARGIN * load) ? unevenChecks + 1 : 0;
         boolean isUneven = unevenChecks >= UNEVEN_CHECKS;
         int left = TRANSFERS_MAX;
         for (int i = 0; i < led.size() && left > 0; i++) {
             HostedGroup<?, ?, ?> group = led.get(i);
             left -= (isUneven || group.entry().preferred() != 0) && handOver(group, loads, nowNanos) ? 1 : 0;
+        }
+    }
+
+    /** Transfers the leadership of each group to its preferred host if possible, and else to its least loaded host. */
+    private void handOverAll(List<HostedGroup<?, ?, ?>> led, Map<Integer, Long> loads, long nowNanos) {
+        int left = DRAIN_TRANSFERS_MAX;
+        for (int i = 0; i < led.size() && left > 0; i++) {
+            HostedGroup<?, ?, ?> group = led.get(i);
+            GroupEntry entry = group.entry();
+            Placement successor = entry.staying().stream()
+                    .filter(one -> loads.containsKey(one.host()))
+                    .min(Comparator.comparingLong(
+                            one -> one.host() == entry.preferred() ? -1 : loads.getOrDefault(one.host(), 0L)))
+                    .orElse(null);
+            if (successor != null && group.view().takeHandOver(nowNanos, electionNanos)) {
+                group.handOver(successor);
+                loads.merge(successor.host(), group.view().weight(), Long::sum);
+                left--;
+            }
         }
     }
 
@@ -92,6 +145,7 @@ final class LeaderBalancer {
             Peer peer = peers.get(id);
             if (peer.lastStatus().able()
                     && !host.catalog().isWitness(id)
+                    && peer.lastStatus().load() < DRAINED_LOAD
                     && peer.steadyTicks()
                             >= (long) STEADY_ELECTIONS * host.timing().electionTicks()) {
                 loads.put(id, peer.lastStatus().load());

@@ -28,19 +28,19 @@ final class HostMutants {
                                 "lastNumber = state.lastNumber();",
                                 "")
                         .foundBy(CATALOG + "the_id_of_a_removed_group_is_not_reused_after_a_snapshot_is_restored"),
-                Mutant.runtime(
-                                "host/catalog/CatalogMachine",
+                Mutant.wire(
+                                "catalog/GroupEntry",
                                 "REMOVED_STILL_SERVES",
                                 "the name of a removed group is released while a quorum of the group still" + " runs",
-                                "hosts < group",
-                                "hosts <= group")
+                                "2 * left.size() > change.smallest()",
+                                "2 * left.size() > change.smallest() + 2")
                         .foundBy(CATALOG
                                 + "a_group_name_stays_reserved_while_a_quorum_of_the_group_is_unaware_of_the_removal"),
                 Mutant.runtime(
                                 "host/catalog/CatalogMachine",
                                 "EARLIER_MOVE_ENDS_A_LATER",
                                 "the completion of an earlier move also completes the latest move",
-                                "group.newest().number() == report.number()",
+                                "group.change().number() == report.number()",
                                 "true")
                         .foundBy(CATALOG + "reporting_an_earlier_move_as_complete_does_not_complete_a_later_move"),
                 Mutant.runtime(
@@ -61,7 +61,7 @@ final class HostMutants {
                                 "catalog/GroupEntry",
                                 "OLD_MEMBER_SPEAKS",
                                 "a group that returns to a host reuses its previous member id",
-                                "(newest().moves() + 1)",
+                                "(moves + 1)",
                                 "0")
                         .foundBy(CATALOG
                                 + "a_group_that_returns_to_a_host_gets_a_new_member_id_and_a_new_part_of_the_journal"),
@@ -117,13 +117,13 @@ final class HostMutants {
                                 "group == BootstrapConfig.CATALOG",
                                 "false")
                         .foundBy(CATALOG + "a_host_that_was_offline_fetches_a_small_catalog_snapshot_without_delay"),
-                Mutant.runtime(
-                                "host/catalog/CatalogMachine",
+                Mutant.wire(
+                                "catalog/GroupEntry",
                                 "REMOVAL_COUNTS_A_HOST_TWICE",
                                 "a dead host with two replicas of a group is counted twice and blocks the"
                                         + " removal of the group",
-                                ".distinct().count()",
-                                ".count()")
+                                ".distinct().toList()",
+                                ".toList()")
                         .foundBy(
                                 CATALOG
                                         + "a_dead_host_whose_replica_is_being_recreated_does_not_block_the_removal_of_the_group"));
