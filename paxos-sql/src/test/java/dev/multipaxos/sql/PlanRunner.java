@@ -6,6 +6,7 @@ import dev.multipaxos.sql.TransactionPlan.Api;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
+import dev.multipaxos.sql.session.Cursor;
 import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.sqlite.SqlFailure;
@@ -127,7 +128,7 @@ final class PlanRunner {
 
     private void autoCommit(Session session, List<Statement> statements) {
         try {
-            addAll(session.executeAll(statements));
+            addAll(session.executeAll(statements).stream().map(Cursor::head).toList());
         } catch (SqlFailure e) {
             survive(e);
             end = End.UNKNOWN; // The error does not tell whether the statement's earlier changes remain, as with FAIL.

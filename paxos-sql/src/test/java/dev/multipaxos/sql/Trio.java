@@ -3,6 +3,8 @@ package dev.multipaxos.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.Timing;
 import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.testkit.MemoryStorage;
 import java.io.IOException;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -21,6 +24,9 @@ import java.util.function.Consumer;
 
 /** Three members in one process, with logs in memory. Any thread may call {@link #member}. */
 final class Trio implements AutoCloseable {
+    /** With the default election timeout, a busy machine causes elections. */
+    static final Timing STABLE = Timing.defaults().withElectionTimeout(Duration.ofSeconds(2));
+
     private static final List<String> LOCAL = List.of("local:1", "local:2", "local:3");
     private static final Duration LONG = Duration.ofSeconds(30);
 
@@ -48,6 +54,13 @@ final class Trio implements AutoCloseable {
             logs.add(new MemoryStorage());
             members.add(start(id));
         }
+    }
+
+    /** Starts a cluster for a test that depends on who leads or holds the write lock, and waits for its bootstrap. */
+    static Trio withStableLeader(Path directory) {
+        Trio trio = new Trio(directory, member -> member.node(node -> node.timing(STABLE)));
+        trio.awaitBootstrap();
+        return trio;
     }
 
     /** Starts a cluster that clients can reach at its {@link #addresses}. It does not use the {@link #network}. */
@@ -120,6 +133,19 @@ final class Trio implements AutoCloseable {
                         .status()
                         .isLeader());
         return id.get();
+    }
+
+    /** Makes another member the leader. A transfer that times out is repeated. */
+    void changeLeader() {
+        int leader = awaitLeader();
+        await("another leader", () -> {
+            try {
+                return member(leader).node().transferLeadership(leader % 3 + 1).join() != leader;
+            } catch (CompletionException e) {
+                assertThat(e).hasCauseInstanceOf(PaxosException.Unavailable.class);
+                return false;
+            }
+        });
     }
 
     static void await(String what, BooleanSupplier condition) {

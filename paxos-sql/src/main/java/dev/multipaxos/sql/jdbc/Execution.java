@@ -3,7 +3,6 @@ package dev.multipaxos.sql.jdbc;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.sql.proto.SqlProto;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
-import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.session.Cursor;
 import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.sqlite.SqlFailure;
@@ -57,7 +56,9 @@ final class Execution {
             }
             return send(0);
         } catch (SQLException e) {
-            List<Result> completed = e.getCause() instanceof SqlFailure failure ? failure.completed() : List.of();
+            List<Cursor> completed = e.getCause() instanceof SqlFailure failure
+                    ? failure.completed().stream().map(Cursor::of).toList()
+                    : List.of();
             BatchUpdateException failed = new BatchUpdateException(
                     e.getMessage(), e.getSQLState(), e.getErrorCode(), counts(calls, outcomes(completed)), e);
             failed.setNextException(e);
@@ -119,7 +120,7 @@ final class Execution {
         }
     }
 
-    private List<Result> executeAll(Session session) {
+    private List<Cursor> executeAll(Session session) {
         boolean mayCommit =
                 session.isAutoCommit() || parts.stream().anyMatch(part -> part.kind() == ParsedStatement.Kind.COMMIT);
         try {
@@ -133,10 +134,10 @@ final class Execution {
         }
     }
 
-    private List<Outcome> outcomes(List<Result> results) {
+    private List<Outcome> outcomes(List<Cursor> results) {
         List<Outcome> outcomes = new ArrayList<>(results.size());
         for (int i = 0; i < results.size(); i++) {
-            outcomes.add(outcome(parts.get(i), Cursor.of(results.get(i))));
+            outcomes.add(outcome(parts.get(i), results.get(i)));
         }
         return outcomes;
     }

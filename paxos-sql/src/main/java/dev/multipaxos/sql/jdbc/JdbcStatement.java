@@ -254,7 +254,8 @@ class JdbcStatement extends JdbcWrapper implements Statement {
     @Override
     public ResultSet getGeneratedKeys() throws SQLException {
         checkOpen();
-        JdbcResultSet keys = new JdbcResultSet(connection, this, Cursor.of(Outcome.generatedKeys(outcomes)), "", 0);
+        Cursor rows = connection.session().local(session -> Cursor.of(Outcome.generatedKeys(outcomes)));
+        JdbcResultSet keys = new JdbcResultSet(connection, this, rows, "", 0);
         resultSets.add(keys);
         return keys;
     }

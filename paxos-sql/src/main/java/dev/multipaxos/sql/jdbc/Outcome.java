@@ -3,6 +3,7 @@ package dev.multipaxos.sql.jdbc;
 import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.session.Cursor;
+import dev.multipaxos.sql.session.LastRowid;
 import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.text.ParsedStatement;
 import java.util.List;
@@ -31,12 +32,13 @@ record Outcome(Script.Part part, Cursor cursor, boolean returnsKeys, boolean has
 
     /**
      * {@return the keys of all statements} If the caller has not asked for keys, the result has the last rowid of each
-     * INSERT, because applications for sqlite-jdbc rely on that.
+     * INSERT, because applications for sqlite-jdbc rely on that. Reading a rowid requires the session's lock.
      */
     static Result generatedKeys(List<Outcome> outcomes) {
         Result.Builder keys = Result.newBuilder().addColumns(ROWID_LABEL);
         for (Outcome outcome : outcomes) {
             Result result = outcome.cursor().head();
+            LastRowid rowid = outcome.cursor().rowid();
             if (outcome.returnsKeys()) {
                 if (keys.getRowsCount() == 0 && result.getColumnsCount() > 0) {
                     keys = result.toBuilder();
@@ -45,8 +47,8 @@ record Outcome(Script.Part part, Cursor cursor, boolean returnsKeys, boolean has
                 }
             } else if (outcome.part().kind() == ParsedStatement.Kind.INSERT
                     && result.getChanged() > 0
-                    && result.hasLastRowid()) {
-                keys.addRows(Row.newBuilder().addCells(Cells.of(result.getLastRowid())));
+                    && rowid != null) {
+                keys.addRows(Row.newBuilder().addCells(Cells.of(rowid.read())));
             }
         }
         return keys.build();

@@ -275,12 +275,15 @@ final class BatchBuilder {
                 .whenComplete((isLast, error) -> step.respond(error == null && isLast ? failure : Step.LOST));
     }
 
+    /** The caller does not learn of a replay after a suspension, so every rowid must stay the same in that replay. */
     private static void remember(Transaction transaction, Write write, Response.Builder response) {
-        int index = 0;
+        int executed = 0;
+        int replayed = 0;
         for (Statement statement : write.getStatementsList()) {
-            transaction.history.add(
-                    statement,
-                    statement.getSeen().isEmpty() ? response.getResults(index++) : Result.getDefaultInstance());
+            boolean isReplay = !statement.getSeen().isEmpty();
+            Result result = isReplay ? Result.getDefaultInstance() : response.getResults(executed++);
+            long rowid = isReplay ? response.getReplayedRowids(replayed++) : result.getLastRowid();
+            transaction.history.add(statement.toBuilder().setSeenRowid(rowid).build(), result);
         }
     }
 
@@ -304,7 +307,7 @@ final class BatchBuilder {
         }
         if (!commits) {
             recorded.abort();
-            response.clearResults();
+            response.clearResults().clearReplayedRowids();
             if (response.hasFailure()) {
                 response.getFailureBuilder().setRolledBack(true);
             }

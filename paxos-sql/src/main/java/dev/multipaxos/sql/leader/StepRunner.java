@@ -100,6 +100,7 @@ final class StepRunner {
                 ExpectedRows.check(statement, result, response.getResultsCount());
             } catch (SqlFailure e) {
                 if (isReplay && History.digest(e.failure()).equals(statement.getSeen())) {
+                    response.addReplayedRowids(0);
                     continue;
                 } else if (shares && interactive) {
                     throw new Suspended();
@@ -109,7 +110,9 @@ final class StepRunner {
             }
             if (!isReplay) {
                 response.addResults(result);
-            } else if (!History.digest(result).equals(statement.getSeen())) {
+            } else if (History.matches(statement, result)) {
+                response.addReplayedRowids(result.getLastRowid());
+            } else {
                 return response.setFailure(History.conflict(statement).failure());
             }
         }

@@ -20,6 +20,7 @@ public final class Cursor implements AutoCloseable {
     }
 
     private final Result head;
+    private final @Nullable LastRowid rowid;
     private @Nullable Pages pages; // null once the last page has arrived
     private Iterator<Row> page;
     private long position;
@@ -27,6 +28,7 @@ public final class Cursor implements AutoCloseable {
 
     Cursor(Result head, @Nullable Pages pages, int fetchSize) {
         this.head = head;
+        this.rowid = head.hasLastRowid() ? new LastRowid(head.getLastRowid()) : null;
         this.pages = pages;
         this.page = head.getRowsList().iterator();
         this.fetchSize = fetchSize;
@@ -37,9 +39,14 @@ public final class Cursor implements AutoCloseable {
         return new Cursor(result, null, 0);
     }
 
-    /** {@return the columns, the number of changed rows and the last rowid} A statement without rows has no columns. */
+    /** {@return the columns and the number of changed rows} A statement without rows has no columns. */
     public Result head() {
         return head;
+    }
+
+    /** {@return the rowid after an INSERT; null for other statements} Unlike that of the head, it follows replays. */
+    public @Nullable LastRowid rowid() {
+        return rowid;
     }
 
     public boolean hasMorePages() {

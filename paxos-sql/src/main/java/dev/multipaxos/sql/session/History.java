@@ -11,16 +11,32 @@ import dev.multipaxos.sql.text.SqlText;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The statements of a transaction so far, each with the digest of the outcome that its caller has seen. If a replay on
- * another state gives the same outcomes, the transaction can continue there.
+ * another state gives the same outcomes, the transaction can continue there. The rowid of an INSERT is part of the
+ * outcome only once it has been read; see {@link LastRowid}.
  */
 public final class History {
     private static final int BYTES_MAX = 4 << 20;
     private static final int DIGEST_BYTES = 16;
 
-    private record Seen(Statement statement, MessageLite outcome) {}
+    private record Seen(
+            Statement statement,
+            MessageLite outcome,
+            @Nullable LastRowid rowid) {
+        Statement replay() {
+            Statement.Builder replay = statement.toBuilder();
+            if (replay.getSeen().isEmpty()) {
+                replay.setSeen(digest(outcome));
+            }
+            if (rowid != null && rowid.isRead()) {
+                replay.setSeenRowid(rowid.peek());
+            }
+            return replay.build();
+        }
+    }
 
     private final List<Seen> seen = new ArrayList<>();
     private long bytes;
@@ -28,6 +44,11 @@ public final class History {
 
     /** Records a statement with its {@link Result} or {@link Failure}. */
     public void add(Statement statement, MessageLite outcome) {
+        add(statement, outcome, null);
+    }
+
+    /** Records a statement with its outcome, and with its rowid if it has one. */
+    void add(Statement statement, MessageLite outcome, @Nullable LastRowid rowid) {
         if (!complete || (outcome instanceof Failure failure && isInterruption(failure))) {
             return;
         }
@@ -35,9 +56,11 @@ public final class History {
         boolean small = outcome.getSerializedSize() < 256;
         seen.add(
                 small
-                        ? new Seen(statement, outcome)
+                        ? new Seen(statement, outcome, rowid)
                         : new Seen(
-                                statement.toBuilder().setSeen(digest(outcome)).build(), Result.getDefaultInstance()));
+                                statement.toBuilder().setSeen(digest(outcome)).build(),
+                                Result.getDefaultInstance(),
+                                rowid));
         bytes += statement.getSerializedSize() + 64;
         if (bytes > BYTES_MAX) {
             discard();
@@ -61,20 +84,33 @@ public final class History {
 
     /** {@return the statements, each with {@code seen} set} */
     public List<Statement> replay() {
-        return seen.stream()
-                .map(one -> one.statement().getSeen().isEmpty()
-                        ? one.statement().toBuilder()
-                                .setSeen(digest(one.outcome()))
-                                .build()
-                        : one.statement())
-                .toList();
+        return seen.stream().map(Seen::replay).toList();
     }
 
-    /** {@return the digest of a {@link Result} or {@link Failure}} */
+    /** Takes over the rowids that a replay has given, one for each statement that it has executed. */
+    void replayed(List<Long> rowids) {
+        for (int i = 0; i < rowids.size(); i++) {
+            LastRowid rowid = seen.get(i).rowid();
+            if (rowid != null) {
+                rowid.replayed(rowids.get(i));
+            }
+        }
+    }
+
+    /** {@return whether the result of a replayed statement is the one that its caller has seen} */
+    public static boolean matches(Statement replayed, Result result) {
+        return digest(result).equals(replayed.getSeen())
+                && (!replayed.hasSeenRowid() || replayed.getSeenRowid() == result.getLastRowid());
+    }
+
+    /** {@return the digest of a {@link Failure}, or of a {@link Result} without its rowid} */
     public static ByteString digest(MessageLite outcome) {
         MessageDigest digest = Cells.sha256();
         digest.update((byte) (outcome instanceof Failure ? 1 : 0));
-        return ByteString.copyFrom(digest.digest(outcome.toByteArray()), 0, DIGEST_BYTES);
+        MessageLite compared = outcome instanceof Result result && result.hasLastRowid()
+                ? result.toBuilder().clearLastRowid().build()
+                : outcome;
+        return ByteString.copyFrom(digest.digest(compared.toByteArray()), 0, DIGEST_BYTES);
     }
 
     /** {@return the failure of a transaction whose replay gave another outcome for this statement} */

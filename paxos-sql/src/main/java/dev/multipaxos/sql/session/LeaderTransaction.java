@@ -3,12 +3,12 @@ package dev.multipaxos.sql.session;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Response;
-import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -56,23 +56,35 @@ final class LeaderTransaction {
      * @throws SqlFailure if a statement or the commit fails
      * @throws PaxosException if the cluster does not respond; the transaction is over then
      */
-    List<Result> step(List<Statement> statements, Write.End end) {
+    List<Cursor> step(List<Statement> statements, Write.End end) {
+        return step(statements, end, completed -> {});
+    }
+
+    /** Executes a step, and reports the results of the statements that succeed, even if a later one fails. */
+    List<Cursor> step(List<Statement> statements, Write.End end, Consumer<List<Cursor>> completed) {
         open = false;
         Response response = send(statements, end);
         open = end == Write.End.NONE && !response.getFailure().getRolledBack();
+        history.replayed(response.getReplayedRowidsList());
+        List<Cursor> results =
+                response.getResultsList().stream().map(Cursor::of).toList();
         if (open) {
             steps++;
             for (int i = 0; i < response.getResultsCount(); i++) {
-                history.add(statements.get(i), response.getResults(i));
+                history.add(
+                        statements.get(i),
+                        response.getResults(i),
+                        results.get(i).rowid());
             }
             if (response.hasFailure()) {
                 history.add(statements.get(response.getResultsCount()), response.getFailure());
             }
         }
+        completed.accept(results);
         if (response.hasFailure()) {
             throw new SqlFailure(response.getFailure(), response.getResultsList());
         }
-        return response.getResultsList();
+        return results;
     }
 
     private Response send(List<Statement> statements, Write.End end) {

@@ -19,7 +19,9 @@ import dev.multipaxos.sql.text.SqlText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +44,7 @@ public final class Session implements AutoCloseable {
     private final SnapshotReads reads;
 
     private Settings settings = Settings.getDefaultInstance();
+    private LastRowid lastRowid = new LastRowid(0);
     private Consistency consistency = Consistency.LINEARIZABLE;
     private long lockTimeoutMillis;
     private boolean autoCommit = true;
@@ -153,7 +156,7 @@ public final class Session implements AutoCloseable {
                 return query(statement, fetchSize);
             }
             default -> {
-                return Cursor.of(onLeader(List.of(statement)).get(0));
+                return onLeader(List.of(statement)).get(0);
             }
         }
         return Cursor.of(Result.getDefaultInstance());
@@ -162,7 +165,7 @@ public final class Session implements AutoCloseable {
     /** Executes a statement on the leader as part of the transaction. BEGIN, COMMIT and ROLLBACK are refused. */
     public Result executeInTransaction(Statement statement) {
         parse(statement);
-        return onLeader(List.of(statement)).get(0);
+        return onLeader(List.of(statement)).get(0).head();
     }
 
     /** Runs a query on a snapshot of its own, outside any transaction. Other statements are refused. */
@@ -178,27 +181,32 @@ public final class Session implements AutoCloseable {
      * commit. If a statement fails, {@link SqlFailure#completed} has the results of the statements before it, and their
      * changes remain unless the transaction was rolled back.
      */
-    public List<Result> executeAll(List<Statement> statements) {
-        List<Result> results = new ArrayList<>();
+    public List<Cursor> executeAll(List<Statement> statements) {
+        List<Cursor> results = new ArrayList<>();
         try {
             for (int from = 0; from < statements.size(); from = results.size()) {
                 int to = endOfWrites(statements, from);
                 if (to == from) {
-                    results.add(execute(statements.get(from), 0).toResult());
+                    results.add(Cursor.of(execute(statements.get(from), 0).toResult()));
                 } else {
                     executeWrites(statements.subList(from, to), results);
                 }
             }
         } catch (SqlFailure e) {
+            List<Result> completed = new ArrayList<>(heads(results));
             if (!e.failure().getRolledBack()) {
-                results.addAll(e.completed());
+                completed.addAll(e.completed());
             }
-            throw new SqlFailure(e.failure(), results);
+            throw new SqlFailure(e.failure(), completed);
         }
         return results;
     }
 
-    private void executeWrites(List<Statement> writes, List<Result> results) {
+    private static List<Result> heads(List<Cursor> results) {
+        return results.stream().map(Cursor::head).toList();
+    }
+
+    private void executeWrites(List<Statement> writes, List<Cursor> results) {
         try {
             results.addAll(onLeader(writes));
         } catch (SqlFailure e) {
@@ -237,11 +245,12 @@ public final class Session implements AutoCloseable {
      */
     public List<Result> executeAtomically(List<Statement> statements, @Nullable Migrate migration) {
         checkOpen();
-        Write.Builder first = firstStep(settings);
+        Write.Builder first = firstStep(settings());
         if (migration != null) {
             first.setMigration(migration);
         }
-        return new LeaderTransaction(caller, first, new History(), retryTimeout).step(statements, Write.End.COMMIT);
+        return heads(
+                new LeaderTransaction(caller, first, new History(), retryTimeout).step(statements, Write.End.COMMIT));
     }
 
     /**
@@ -254,10 +263,10 @@ public final class Session implements AutoCloseable {
         if (transaction != null) {
             throw new IllegalStateException("a migration cannot begin within a transaction");
         }
-        Transaction begun = new Transaction(false, settings);
+        Transaction begun = new Transaction(false, settings());
         begun.used = true;
-        begun.onLeader =
-                new LeaderTransaction(caller, firstStep(settings).setMigration(migration), begun.history, retryTimeout);
+        begun.onLeader = new LeaderTransaction(
+                caller, firstStep(settings()).setMigration(migration), begun.history, retryTimeout);
         begun.onLeader.step(List.of(), Write.End.NONE);
         transaction = begun;
     }
@@ -284,14 +293,14 @@ public final class Session implements AutoCloseable {
             return Result.getDefaultInstance();
         }
         return transaction != null && transaction.onLeader != null // It may have changed the schema.
-                ? onLeader(List.of(statement)).get(0)
+                ? onLeader(List.of(statement)).get(0).head()
                 : reads.query(read(statement, 0)).head();
     }
 
     private Read.Builder read(Statement statement, int fetchSize) {
         return Read.newBuilder()
                 .setConsistency(consistency.name())
-                .setSettings(settings)
+                .setSettings(settings())
                 .setStatement(statement)
                 .setFetchSize(fetchSize);
     }
@@ -301,7 +310,7 @@ public final class Session implements AutoCloseable {
         if (current == null) {
             return reads.query(read(statement, fetchSize));
         } else if (!current.readsSnapshot || current.onLeader != null) {
-            return Cursor.of(onLeader(List.of(statement)).get(0));
+            return onLeader(List.of(statement)).get(0);
         }
         current.used = true;
         try {
@@ -323,7 +332,7 @@ public final class Session implements AutoCloseable {
     /** {@return the transaction that the next statement belongs to; null in auto-commit mode} */
     private @Nullable Transaction current() {
         if (transaction == null && !autoCommit) {
-            transaction = new Transaction(readOnly || deferred, settings);
+            transaction = new Transaction(readOnly || deferred, settings());
         }
         if (transaction != null && transaction.failure != null) {
             throw cannotContinue(transaction.failure);
@@ -343,31 +352,23 @@ public final class Session implements AutoCloseable {
         return Write.newBuilder().setSettings(atStart).setLockTimeoutMillis(lockTimeoutMillis);
     }
 
-    private List<Result> onLeader(List<Statement> statements) {
-        try {
-            return noted(statements, step(statements));
-        } catch (SqlFailure e) {
-            noted(statements, e.completed());
-            throw e;
-        }
-    }
-
-    private List<Result> step(List<Statement> statements) {
+    private List<Cursor> onLeader(List<Statement> statements) {
+        Consumer<List<Cursor>> note = results -> note(statements, results);
         Transaction current = current();
         if (current == null) {
-            return new LeaderTransaction(caller, firstStep(settings), new History(), retryTimeout)
-                    .step(statements, Write.End.AUTO_COMMIT);
+            return new LeaderTransaction(caller, firstStep(settings()), new History(), retryTimeout)
+                    .step(statements, Write.End.AUTO_COMMIT, note);
         }
         LeaderTransaction onLeader = current.onLeader;
         if (onLeader == null) {
             reads.endSnapshot();
             onLeader = new LeaderTransaction(
-                    caller, firstStep(current.used ? current.settings : settings), current.history, retryTimeout);
+                    caller, firstStep(current.used ? current.settings : settings()), current.history, retryTimeout);
             current.onLeader = onLeader;
             current.used = true;
         }
         try {
-            return onLeader.step(statements, Write.End.NONE);
+            return onLeader.step(statements, Write.End.NONE, note);
         } catch (SqlFailure | PaxosException e) {
             current.failure = onLeader.isOpen() ? null : e.getMessage();
             throw e;
@@ -375,19 +376,23 @@ public final class Session implements AutoCloseable {
     }
 
     /** Keeps the values of last_insert_rowid() and changes() for later transactions. */
-    private List<Result> noted(List<Statement> statements, List<Result> results) {
+    private void note(List<Statement> statements, List<Cursor> results) {
         for (int i = 0; i < results.size(); i++) {
-            Result result = results.get(i);
-            if (result.hasLastRowid()) {
-                settings =
-                        settings.toBuilder().setLastRowid(result.getLastRowid()).build();
-            }
+            Result result = results.get(i).head();
+            lastRowid = Objects.requireNonNullElse(results.get(i).rowid(), lastRowid);
             if (result.getChanged() != settings.getChanges()
                     && ParsedStatement.of(statements.get(i).getSql()).kind().changesRows()) {
                 settings = settings.toBuilder().setChanges(result.getChanged()).build();
             }
         }
-        return results;
+    }
+
+    /** {@return the settings for a new transaction or query} A replay may have changed the last rowid. */
+    private Settings settings() {
+        if (settings.getLastRowid() != lastRowid.peek()) {
+            settings = settings.toBuilder().setLastRowid(lastRowid.peek()).build();
+        }
+        return settings;
     }
 
     private Result setting(Statement statement, ParsedStatement pragma) {
@@ -398,7 +403,7 @@ public final class Session implements AutoCloseable {
         boolean defers = pragma.name().equals(Pragmas.DEFER_FOREIGN_KEYS) && inTransaction;
         Result result = Result.getDefaultInstance();
         if (!readOnly && !isForeignKeys && (inUse || defers)) {
-            result = onLeader(List.of(statement)).get(0);
+            result = onLeader(List.of(statement)).get(0).head();
         } else if (!sets) {
             return Result.newBuilder()
                     .addColumns(pragma.name())
@@ -418,7 +423,7 @@ public final class Session implements AutoCloseable {
             throw new SqlFailure(Failure.Kind.FAILED, "cannot start a transaction within a transaction");
         }
         boolean locks = begin.name().equals("immediate") || begin.name().equals("exclusive");
-        transaction = new Transaction(readOnly || begin.name().equals("deferred") || (deferred && !locks), settings);
+        transaction = new Transaction(readOnly || begin.name().equals("deferred") || (deferred && !locks), settings());
         if (locks && !readOnly) {
             try {
                 onLeader(List.of());
@@ -432,7 +437,7 @@ public final class Session implements AutoCloseable {
     private void savepoint(Statement statement, ParsedStatement parsed) {
         Transaction current = current();
         if (current == null && parsed.kind() == Kind.SAVEPOINT) {
-            current = new Transaction(readOnly || deferred, settings);
+            current = new Transaction(readOnly || deferred, settings());
             current.endsWithSavepoint = true;
             transaction = current;
         }

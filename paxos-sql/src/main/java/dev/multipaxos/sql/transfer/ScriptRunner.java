@@ -1,7 +1,6 @@
 package dev.multipaxos.sql.transfer;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.session.Cursor;
 import dev.multipaxos.sql.session.Session;
@@ -248,8 +247,8 @@ public final class ScriptRunner {
         place = new Place(
                 first.script(), first.first(), batchPlaces.get(batch.size() - 1).last());
         try {
-            for (Result result : session.executeAll(batch)) {
-                listener.rows(Cursor.of(result));
+            for (Cursor result : session.executeAll(batch)) {
+                listener.rows(result);
             }
         } catch (SqlFailure e) {
             if (!e.failure().getRolledBack() && e.completed().size() < batch.size()) {

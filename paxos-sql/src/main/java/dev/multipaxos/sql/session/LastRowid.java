@@ -1,0 +1,33 @@
+package dev.multipaxos.sql.session;
+
+/**
+ * The value of {@code last_insert_rowid()} after an INSERT. A replay of the transaction may change the value until it
+ * has been read. One thread at a time may use a session and its rowids.
+ */
+public final class LastRowid {
+    private long value;
+    private boolean read;
+
+    LastRowid(long value) {
+        this.value = value;
+    }
+
+    /** {@return the value} From now on, a replay that gives another value is a conflict. */
+    public long read() {
+        read = true;
+        return value;
+    }
+
+    boolean isRead() {
+        return read;
+    }
+
+    /** {@return the value, which must not reach the application} */
+    long peek() {
+        return value;
+    }
+
+    void replayed(long newValue) {
+        value = newValue;
+    }
+}
