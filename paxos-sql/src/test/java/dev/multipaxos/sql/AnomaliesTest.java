@@ -43,7 +43,7 @@ class AnomaliesTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        trio = new Trio(directory);
+        trio = Trio.withStableLeader(directory);
         trio.member(1).migrate("items", "CREATE TABLE item(id INTEGER PRIMARY KEY, n INTEGER)");
     }
 

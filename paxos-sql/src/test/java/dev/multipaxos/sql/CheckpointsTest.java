@@ -102,9 +102,9 @@ class CheckpointsTest {
 
     @Test
     void the_wal_shrinks_after_a_large_transaction_was_rolled_back(@TempDir Path directory) throws Exception {
-        try (Trio trio = new Trio(directory)) {
+        try (Trio trio = Trio.withStableLeader(directory)) {
             trio.member(1).migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
-            int leader = trio.member(1).node().status().leader();
+            int leader = trio.awaitLeader();
             Path files = trio.directory(leader).resolve("sql");
             assertThatThrownBy(() -> trio.member(leader).transact(sql -> {
                         sql.update(INSERT_100_MIB);

@@ -103,7 +103,7 @@ class DiskErrorsTest {
         try (Trio trio = new Trio(directory)) {
             trio.member(1).migrate("1", TABLE);
             trio.awaitBootstrap();
-            int leader = trio.member(1).node().status().leader();
+            int leader = trio.awaitLeader();
             int failing = leader % 3 + 1;
             Path files = trio.directory(failing).resolve("sql");
             trio.member(failing).query(Consistency.LINEARIZABLE, "SELECT * FROM t");

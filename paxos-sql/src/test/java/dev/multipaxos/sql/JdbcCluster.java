@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.multipaxos.Membership;
+import dev.multipaxos.Timing;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.testkit.MemoryStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
@@ -57,10 +58,13 @@ final class JdbcCluster implements AutoCloseable {
         Membership members = Membership.of(IntStream.range(0, size)
                 .mapToObj(i -> (i + 1) + "=" + addresses.get(i))
                 .toArray(String[]::new));
+        Timing timing = size == 1 ? Timing.defaults() : Trio.STABLE;
         for (int id = 1; id <= size; id++) {
             running.add(SqlDatabase.builder(directory.resolve("member-" + id))
                     .member(id, members)
-                    .node(node -> node.storage(new MemoryStorage()).transport(transport.get()))
+                    .node(node -> node.storage(new MemoryStorage())
+                            .transport(transport.get())
+                            .timing(timing))
                     .start());
         }
         await(() -> running.stream()

@@ -23,8 +23,7 @@ class LeaderChangeTest {
 
     private static int leader(Trio trio) {
         trio.member(1).migrate("1", "CREATE TABLE t(n)");
-        trio.awaitBootstrap();
-        return trio.member(1).node().transferLeadership(1).join();
+        return trio.awaitLeader();
     }
 
     private static long sum(SqlDatabase member) {
@@ -35,7 +34,7 @@ class LeaderChangeTest {
 
     @Test
     void a_transaction_continues_on_the_next_leader_if_its_results_still_hold() {
-        try (Trio trio = new Trio(directory)) {
+        try (Trio trio = Trio.withStableLeader(directory)) {
             int leader = leader(trio);
             SqlDatabase caller = trio.member(leader % 3 + 1);
             AtomicInteger runs = new AtomicInteger();
@@ -52,7 +51,7 @@ class LeaderChangeTest {
 
     @Test
     void a_transaction_runs_again_if_the_next_leader_has_changed_what_it_read() {
-        try (Trio trio = new Trio(directory)) {
+        try (Trio trio = Trio.withStableLeader(directory)) {
             int leader = leader(trio);
             SqlDatabase caller = trio.member(leader % 3 + 1);
             SqlDatabase other = trio.member((leader + 1) % 3 + 1);
@@ -71,7 +70,7 @@ class LeaderChangeTest {
 
     @Test
     void a_transaction_of_100_mib_reaches_every_member() {
-        try (Trio trio = new Trio(directory)) {
+        try (Trio trio = Trio.withStableLeader(directory)) {
             SqlDatabase follower = trio.member(leader(trio) % 3 + 1);
             follower.transact(sql -> {
                 sql.update("INSERT INTO t VALUES(?)", (Object) new byte[5 << 20]);

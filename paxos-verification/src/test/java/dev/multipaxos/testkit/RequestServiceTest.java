@@ -94,12 +94,18 @@ class RequestServiceTest {
         nodes.put(id, builder(id).member(id, membership(size)).start());
     }
 
-    /** Starts a cluster, waits until it has reached level 8, and returns the leader. */
+    /** Starts a cluster, waits until it has reached level 8, and returns the leader that all members follow. */
     private int startAll(int size) {
+        if (size > 1) { // The tests rely on the leader, so a busy machine must not cause elections.
+            timing = timing.withElectionTimeout(Duration.ofSeconds(2));
+        }
         IntStream.rangeClosed(1, size).forEach(id -> start(id, size));
         Cluster.awaitFounded(nodes.values().toArray(PaxosNode[]::new));
         await(() -> nodes.keySet().stream().allMatch(id -> link(id).isEnabled()));
-        return Integer.parseInt(call(1, "leader").join().substring("node ".length()));
+        int leader = Integer.parseInt(call(1, "leader").join().substring("node ".length()));
+        await(() -> nodes.values().stream().allMatch(node -> node.status().leader() == leader));
+        awaitNoPendingCalls();
+        return leader;
     }
 
     private PaxosNode<String, String> node(int id) {
@@ -259,10 +265,11 @@ class RequestServiceTest {
     void a_redirect_moves_a_client_with_a_local_query_to_the_leader() {
         int leader = startAll(3);
         int follower = after(leader);
+        int before = service(follower).served.get();
 
         assertThat(client(follower).read(Consistency.LOCAL, "leader").join()).isEqualTo("node " + leader);
 
-        assertThat(service(follower).served).hasValue(1);
+        assertThat(service(follower).served).hasValue(before + 1);
         awaitNoPendingCalls();
     }
 

@@ -2,6 +2,7 @@ package dev.multipaxos.sqlclients;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.sql.SqlDatabase;
 import java.nio.file.Path;
@@ -58,7 +59,16 @@ final class EmbeddedCluster implements Deployment {
     @Override
     public void deposeLeader() {
         int leader = awaitLeader();
-        members.get(leader - 1).node().transferLeadership(leader == 1 ? 2 : 1).join();
+        // A transfer fails if it takes longer than the election timeout, which can happen on a busy machine.
+        await("another leader in " + directory)
+                .atMost(Duration.ofMinutes(1))
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptionsMatching(e -> e.getCause() instanceof PaxosException.Unavailable)
+                .until(() -> members.get(leader - 1)
+                                .node()
+                                .transferLeadership(leader == 1 ? 2 : 1)
+                                .join()
+                        != leader);
     }
 
     @Override

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +75,19 @@ class TransferFailoverTest {
         }
     }
 
+    /** If a member stops before bootstrap is complete, the other members wait for it. */
+    private void awaitBootstrap() {
+        long begunNanos = System.nanoTime();
+        for (SqlDatabase member : members) {
+            while (!member.node().status().membership().awaitedFounders().isEmpty()) {
+                assertThat(Duration.ofNanos(System.nanoTime() - begunNanos))
+                        .as("time spent waiting for bootstrap")
+                        .isLessThan(Duration.ofSeconds(30));
+                LockSupport.parkNanos(1_000_000);
+            }
+        }
+    }
+
     @Test
     void a_large_import_that_loses_its_leader_starts_again_and_takes_effect_once(@TempDir Path directory)
             throws Exception {
@@ -99,6 +113,7 @@ class TransferFailoverTest {
                         .member(id, membership)
                         .start());
             }
+            awaitBootstrap();
 
             assertThat(Importer.runWhenAvailable(new Sessions(new FailingEndpoint(new RemoteEndpoint(client))), source))
                     .isTrue();
