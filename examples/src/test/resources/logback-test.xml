@@ -8,7 +8,7 @@
   </appender>
   <logger name="dev.multipaxos" level="${kv.log:-WARN}"/>
   <!-- the tests kill servers and cut them off: that clients notice is no news -->
-  <logger name="dev.multipaxos.transport.netty.client.routing.ClientRuntime" level="ERROR"/>
+  <logger name="dev.multipaxos.transport.netty.client.routing.MemberLocator" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="STDERR"/>
   </root>

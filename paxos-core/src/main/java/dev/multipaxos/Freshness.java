@@ -83,6 +83,27 @@ public final class Freshness {
         return new Freshness(consistency, age, Objects.requireNonNull(seen, "bookmark"));
     }
 
+    /**
+     * Adapts the requirement for one read from a group of a {@link PaxosHost}. The library calls this method;
+     * applications do not need it.
+     *
+     * <p>A bookmark's slot is sufficient only if it came from the same group. Otherwise the read must be confirmed by a
+     * majority, because the replica may belong to a removed group whose successor the user has already seen.
+     *
+     * @param id the group's id
+     * @return the requirement that the group's replica must meet
+     */
+    public Freshness inGroup(int id) {
+        if (bookmark == null) {
+            return this;
+        }
+        long slot = bookmark.slot();
+        Bookmark view = bookmark.inGroup(id);
+        boolean isOwn =
+                bookmark.slot() != Long.MAX_VALUE && (bookmark.group() == 0 ? slot == 0 : bookmark.group() == id);
+        return new Freshness(isOwn || consistency != Consistency.LOCAL ? consistency : Consistency.QUORUM, age, view);
+    }
+
     /** {@return the consistency level, which is {@link Consistency#LOCAL} if only an age or a bookmark was given} */
     public Consistency consistency() {
         return consistency;

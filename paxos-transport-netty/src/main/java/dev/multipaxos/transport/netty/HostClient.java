@@ -1,29 +1,24 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.RemoteGroup;
+import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.transport.netty.client.Callbacks;
-import dev.multipaxos.transport.netty.client.ClientCall;
-import dev.multipaxos.transport.netty.client.ClientRequestBudget;
 import dev.multipaxos.transport.netty.client.ClientSettings;
 import dev.multipaxos.transport.netty.client.ClientThread;
-import dev.multipaxos.transport.netty.client.routing.ClientRuntime;
-import dev.multipaxos.transport.netty.client.routing.HostClientRuntime;
-import dev.multipaxos.transport.netty.io.EventLoops;
-import dev.multipaxos.transport.netty.io.Resolver;
+import dev.multipaxos.transport.netty.client.RemoteCalls;
+import dev.multipaxos.transport.netty.client.routing.HostCluster;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.client.ReadTerms;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.event.Level;
+import java.util.function.Consumer;
 
 /**
  * A client for the groups that run on {@link PaxosHost}s. It is used in a process that is not a host, and it addresses
@@ -34,6 +29,9 @@ import org.slf4j.event.Level;
  * command is therefore executed at most once, however often it is retried. After 20 s without a command, the client
  * abandons the session, so that the group can become idle. The next command opens a new session. If the state machine
  * implements {@code sessionEnded}, the session is kept alive until the client is closed.
+ *
+ * <p><b>Watches.</b> A watch follows its group across failovers, restarts and moves, and {@linkplain Watch#ended ends}
+ * with {@link PaxosException.NotHere} when the group is removed. The replica that serves a watch does not become idle.
  *
  * <p><b>Threads.</b> All methods may be called from any thread, and only {@link #close} blocks. Futures complete like
  * those of a {@link PaxosClient}: a stage that is chained to a future must be fast, or must be chained with one of the
@@ -49,35 +47,10 @@ import org.slf4j.event.Level;
  */
 public final class HostClient implements AutoCloseable {
 
-    private record Submitted(String group, ClientCall<Object> call, boolean isNear) {}
-
-    private final Duration callDeadline;
-    private final int payloadBytesMax;
-    private final ClientRequestBudget budget;
-    private final Callbacks callbacks;
-    private final HostClientRuntime runtime;
     private final ClientThread thread;
-    private final Queue<Submitted> submitted = new ConcurrentLinkedQueue<>();
 
-    HostClient(
-            ClientSettings settings,
-            Duration deadline,
-            int valueBytesMax,
-            int callsMax,
-            long bytesMax,
-            boolean nativeEpoll) {
-        callDeadline = deadline;
-        payloadBytesMax = valueBytesMax;
-        budget = new ClientRequestBudget(callsMax, bytesMax);
-        EventLoops loops = new EventLoops(1, nativeEpoll, "paxos-client", Level.DEBUG);
-        Resolver resolver = new Resolver("paxos-client-resolver");
-        callbacks = new Callbacks(loops.next(), budget::hasPending, this::expire);
-        // The write queue holds twice the pending bytes, because a retry may queue a call before its first copy is
-        // sent.
-        long outboundBytesMax = 2 * bytesMax + settings.frameBytesMax();
-        runtime = new HostClientRuntime(settings, loops, callbacks, resolver, outboundBytesMax);
-        thread = new ClientThread(settings, loops, resolver, callbacks, runtime, this::handOver, this::failSubmitted);
-        thread.start();
+    private HostClient(ClientSettings settings) {
+        thread = new ClientThread(settings, HostCluster::new);
     }
 
     /** {@return a builder} */
@@ -110,23 +83,6 @@ public final class HostClient implements AutoCloseable {
                 name, Objects.requireNonNull(commands, "commands"), Objects.requireNonNull(answers, "answers"));
     }
 
-    private void handOver() {
-        for (Submitted next = submitted.poll(); next != null; next = submitted.poll()) {
-            runtime.add(next.group(), next.call(), next.isNear());
-        }
-    }
-
-    private void expire() {
-        thread.endInPlaceOfLoop(false);
-    }
-
-    private void failSubmitted() {
-        for (Submitted next = submitted.poll(); next != null; next = submitted.poll()) {
-            ClientRuntime.endClosed(next.call());
-        }
-        callbacks.serve();
-    }
-
     /**
      * Closes the client like {@link PaxosClient#close}: fails the pending calls, spends up to half a second closing the
      * sessions, closes the connections and joins all threads. Calling this method again has no effect.
@@ -143,71 +99,41 @@ public final class HostClient implements AutoCloseable {
      * @param <C> the type of commands and queries
      * @param <R> the result type
      */
-    public final class Group<C, R> {
-        private final String name;
-        private final Codec<C> commands;
-        private final Codec<R> answers;
+    public final class Group<C, R> implements RemoteGroup<C, R> {
+        private final RemoteCalls<C, R> calls;
 
         private Group(String name, Codec<C> commands, Codec<R> answers) {
-            this.name = name;
-            this.commands = commands;
-            this.answers = answers;
+            calls = new RemoteCalls<>(thread, name, commands, answers);
         }
 
         /** {@return the group's name} */
         public String name() {
-            return name;
+            return calls.group();
         }
 
-        /**
-         * Proposes a command to the group's log, with the client's default deadline.
-         *
-         * @param command the command
-         * @return the command's result; see {@link #propose(Object, Duration)}
-         */
-        public CompletableFuture<R> propose(C command) {
-            return propose(command, callDeadline);
+        @Override
+        public Duration defaultDeadline() {
+            return thread.settings().deadline();
         }
 
-        /**
-         * Proposes a command to the group's log. The client retries as needed, and the command is executed at most
-         * once.
-         *
-         * @param command the command
-         * @param deadline how long to wait for the result
-         * @return the command's result, or one of the failures listed at {@link HostClient}
-         * @throws IllegalArgumentException if the encoded command is larger than {@link Builder#valueBytes}, or the
-         *     deadline is not positive
-         */
+        @Override
         public CompletableFuture<R> propose(C command, Duration deadline) {
-            return submit(null, false, command, deadline);
+            return calls.propose(command, null, deadline);
         }
 
-        /**
-         * Runs a query with the client's default deadline.
-         *
-         * @param consistency the required consistency
-         * @param query the argument of {@code StateMachine.query}
-         * @return the query's result; see {@link #read(Consistency, Object, Duration)}
-         */
-        public CompletableFuture<R> read(Consistency consistency, C query) {
-            return read(consistency, query, callDeadline);
+        @Override
+        public CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline) {
+            return calls.propose(command, Objects.requireNonNull(seen, "bookmark"), deadline);
         }
 
-        /**
-         * Runs a query on the host that leads the group, or on another host if no leader is known. The query does not
-         * go through the log.
-         *
-         * @param consistency the required consistency
-         * @param query the argument of {@code StateMachine.query}; it may run more than once
-         * @param deadline how long to wait for the result
-         * @return the query's result. The future fails with {@link PaxosException.QueryFailed} if the state machine or
-         *     the authorizer rejects the query. The other failures are listed at {@link HostClient}
-         * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the
-         *     deadline is not positive
-         */
-        public CompletableFuture<R> read(Consistency consistency, C query, Duration deadline) {
-            return submit(ReadTerms.of(consistency.name(), 0, 0), false, query, deadline);
+        @Override
+        public CompletableFuture<R> read(Freshness freshness, C query, Duration deadline) {
+            return calls.read(freshness, false, query, deadline);
+        }
+
+        @Override
+        public Watch watch(C query, Consumer<? super R> listener) {
+            return calls.watch(query, listener);
         }
 
         /**
@@ -217,7 +143,7 @@ public final class HostClient implements AutoCloseable {
          * @return the query's result; see {@link #readNearest(Object, Duration)}
          */
         public CompletableFuture<R> readNearest(C query) {
-            return readNearest(query, callDeadline);
+            return readNearest(query, defaultDeadline());
         }
 
         /**
@@ -228,36 +154,12 @@ public final class HostClient implements AutoCloseable {
          *
          * @param query the argument of {@code StateMachine.query}; it may run more than once
          * @param deadline how long to wait for the result
-         * @return the query's result, or one of the failures listed at {@link #read(Consistency, Object, Duration)}
+         * @return the query's result, or one of the failures listed at {@link #read(Freshness, Object, Duration)}
          * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the
          *     deadline is not positive
          */
         public CompletableFuture<R> readNearest(C query, Duration deadline) {
-            return submit(ReadTerms.of(Consistency.LOCAL.name(), 0, 0), true, query, deadline);
-        }
-
-        // A call decodes its own result, so the event loop need not know the result type.
-        @SuppressWarnings("unchecked")
-        private CompletableFuture<R> submit(@Nullable ReadTerms terms, boolean isNear, C command, Duration deadline) {
-            if (deadline.isNegative() || deadline.isZero()) {
-                throw new IllegalArgumentException("the deadline " + deadline + " must be positive");
-            }
-            Bytes payload = commands.encode(command);
-            if (payload.length() > payloadBytesMax) {
-                throw new IllegalArgumentException("the command or query has " + payload.length()
-                        + " bytes; this client sends at most " + payloadBytesMax + " (HostClient.Builder.valueBytes)");
-            } else if (thread.isClosed()) {
-                return CompletableFuture.failedFuture(ClientRuntime.closedException(false));
-            } else if (!budget.enter(payload.length())) {
-                return CompletableFuture.failedFuture(
-                        new PaxosException.Overloaded("this client has reached its limit: " + budget
-                                + " (HostClient.Builder.inFlight); the call was not sent, try again later"));
-            }
-            ClientCall<R> call = new ClientCall<>(
-                    terms, null, 0, payload, PaxosClient.deadlineNanos(deadline), answers, budget, callbacks);
-            submitted.add(new Submitted(name, (ClientCall<Object>) call, isNear));
-            thread.wake();
-            return call;
+            return calls.read(Freshness.of(Consistency.LOCAL), true, query, deadline);
         }
     }
 
@@ -396,7 +298,7 @@ public final class HostClient implements AutoCloseable {
          * @throws PaxosException.InvalidConfiguration if any setting is invalid; the message lists all problems
          */
         public HostClient start() {
-            return delegate.startForHosts();
+            return new HostClient(delegate.settings("HostClient.Builder"));
         }
     }
 }

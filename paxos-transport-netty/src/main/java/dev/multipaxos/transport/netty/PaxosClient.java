@@ -2,42 +2,33 @@ package dev.multipaxos.transport.netty;
 
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
-import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.RemoteGroup;
 import dev.multipaxos.Timing;
 import dev.multipaxos.Watch;
-import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.transport.netty.client.Callbacks;
-import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.transport.netty.client.ClientChange;
-import dev.multipaxos.transport.netty.client.ClientRequestBudget;
 import dev.multipaxos.transport.netty.client.ClientSettings;
 import dev.multipaxos.transport.netty.client.ClientThread;
-import dev.multipaxos.transport.netty.client.ClientWatch;
 import dev.multipaxos.transport.netty.client.ListCall;
 import dev.multipaxos.transport.netty.client.MembersCall;
+import dev.multipaxos.transport.netty.client.RemoteCalls;
 import dev.multipaxos.transport.netty.client.SubmitFrames;
-import dev.multipaxos.transport.netty.client.routing.ClientRuntime;
-import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.transport.netty.client.routing.MemberLocator;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.tls.Certificates;
-import dev.multipaxos.wire.client.ReadTerms;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.event.Level;
 
 /**
  * A client of a cluster, for processes that are not members. Starting from a few addresses, it finds the leader and
@@ -70,37 +61,14 @@ import org.slf4j.event.Level;
  * @param <C> the type of commands and queries
  * @param <R> the result type
  */
-public final class PaxosClient<C, R> implements AutoCloseable {
+public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable {
 
-    private static final Duration DEADLINE_MAX = Duration.ofDays(1);
-
-    private final Codec<C> commands;
-    private final Codec<R> answers;
-    private final Duration deadline;
-    private final int payloadBytesMax;
-    private final ClientRequestBudget budget;
-    private final Callbacks callbacks;
     private final ClientThread thread;
-    private final ClientRuntime<R> runtime;
+    private final RemoteCalls<C, R> calls;
 
-    private final ConcurrentLinkedQueue<ClientCall<R>> submitted = new ConcurrentLinkedQueue<>();
-    private final ConcurrentLinkedQueue<MembersCall<?>> membershipCalls = new ConcurrentLinkedQueue<>();
-
-    private PaxosClient(Builder<C, R> builder, ClientSettings settings) {
-        commands = builder.commands;
-        answers = builder.answers;
-        deadline = builder.deadline;
-        payloadBytesMax = builder.valueBytesMax;
-        budget = new ClientRequestBudget(builder.callsMax, builder.bytesMax);
-        EventLoops loops = new EventLoops(1, builder.nativeEpoll, "paxos-client", Level.DEBUG);
-        Resolver resolver = new Resolver("paxos-client-resolver");
-        callbacks = new Callbacks(loops.next(), budget::hasPending, this::expire);
-        // The write queue holds twice the pending bytes, because a retry may queue a call before its first copy is
-        // sent.
-        runtime =
-                new ClientRuntime<>(settings, loops, callbacks, resolver, 2 * builder.bytesMax + builder.frameBytesMax);
-        thread = new ClientThread(settings, loops, resolver, callbacks, runtime, this::handOver, this::failSubmitted);
-        thread.start();
+    private PaxosClient(ClientSettings settings, Codec<C> commands, Codec<R> answers) {
+        thread = new ClientThread(settings, MemberLocator::new);
+        calls = new RemoteCalls<>(thread, "", commands, answers);
     }
 
     /**
@@ -116,183 +84,29 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         return new Builder<>(Objects.requireNonNull(commands, "commands"), Objects.requireNonNull(answers, "answers"));
     }
 
-    /**
-     * Proposes a command with the client's default deadline.
-     *
-     * @param command the command
-     * @return the command's result; see {@link #propose(Object, Duration)}
-     */
-    public CompletableFuture<R> propose(C command) {
-        return propose(command, deadline);
+    @Override
+    public Duration defaultDeadline() {
+        return thread.settings().deadline();
     }
 
-    /**
-     * Proposes a command to the log. The client retries as needed, and the command is executed at most once.
-     *
-     * @param command the command
-     * @param deadline how long to wait for the result
-     * @return the command's result, or one of the failures listed in the class description
-     * @throws IllegalArgumentException if the encoded command is larger than {@link Builder#valueBytes}, or the
-     *     deadline is not positive
-     */
+    @Override
     public CompletableFuture<R> propose(C command, Duration deadline) {
-        return submit(null, null, command, deadline);
+        return calls.propose(command, null, deadline);
     }
 
-    /**
-     * Proposes a command with the client's default deadline, and advances a bookmark for read-your-writes.
-     *
-     * @param command the command
-     * @param seen the bookmark. Before the future completes, the bookmark is advanced to the command's slot or slightly
-     *     beyond. A read that passes this bookmark to {@link Freshness#after} then observes the command
-     * @return the command's result; see {@link #propose(Object, Duration)}
-     */
-    public CompletableFuture<R> propose(C command, Bookmark seen) {
-        return propose(command, seen, deadline);
-    }
-
-    /**
-     * Proposes a command and advances a bookmark for read-your-writes.
-     *
-     * @param command the command
-     * @param seen the bookmark, as in {@link #propose(Object, Bookmark)}
-     * @param deadline how long to wait for the result
-     * @return the command's result; see {@link #propose(Object, Duration)}
-     */
+    @Override
     public CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline) {
-        return submit(null, Objects.requireNonNull(seen, "bookmark"), command, deadline);
+        return calls.propose(command, Objects.requireNonNull(seen, "bookmark"), deadline);
     }
 
-    /**
-     * Runs a query with the client's default deadline.
-     *
-     * @param consistency the required consistency
-     * @param query the argument of {@code StateMachine.query} on the members
-     * @return the query's result; see {@link #read(Consistency, Object, Duration)}
-     */
-    public CompletableFuture<R> read(Consistency consistency, C query) {
-        return read(consistency, query, deadline);
-    }
-
-    /**
-     * Runs a query, which does not go through the log.
-     *
-     * @param consistency the required consistency. A {@link Consistency#LOCAL} query runs on the member to which the
-     *     client is currently connected. A {@link Consistency#LEASE} query may run twice if the lease expires during
-     *     the first run
-     * @param query the argument of {@code StateMachine.query} on the members
-     * @param deadline how long to wait for the result
-     * @return the query's result. The future fails with {@link PaxosException.QueryFailed} if the state machine rejects
-     *     the query. It may also fail with {@link PaxosException.Overloaded}, {@link PaxosException.Unavailable} or
-     *     {@link PaxosException.NodeStopped}
-     * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the deadline
-     *     is not positive
-     */
-    public CompletableFuture<R> read(Consistency consistency, C query, Duration deadline) {
-        return read(Freshness.of(consistency), query, deadline);
-    }
-
-    /**
-     * Runs a query with the given freshness and the client's default deadline.
-     *
-     * @param freshness the required freshness
-     * @param query the argument of {@code StateMachine.query} on the members
-     * @return the query's result; see {@link #read(Freshness, Object, Duration)}
-     */
-    public CompletableFuture<R> read(Freshness freshness, C query) {
-        return read(freshness, query, deadline);
-    }
-
-    /**
-     * Runs a query with the given freshness. A read that needs no leader goes to the nearest member, except that a
-     * plain {@link Consistency#LOCAL} read goes to the currently connected member. To find the nearest member, the
-     * client connects to all members and selects the first that responds. If that member lags, the client tries another
-     * member.
-     *
-     * @param freshness the required freshness
-     * @param query the argument of {@code StateMachine.query} on the members; it may run twice
-     * @param deadline how long to wait for the result
-     * @return the query's result, or one of the failures listed at {@link #read(Consistency, Object, Duration)}
-     * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the deadline
-     *     is not positive
-     */
+    @Override
     public CompletableFuture<R> read(Freshness freshness, C query, Duration deadline) {
-        return submit(
-                ReadTerms.of(freshness.consistency().name(), freshness.afterSlot(), freshness.ageNanos()),
-                freshness.bookmark(),
-                query,
-                deadline);
+        return calls.read(freshness, false, query, deadline);
     }
 
-    /**
-     * Delivers the result of a query to a listener, and delivers the new result whenever it changes. The latest result
-     * is always delivered, even across lost connections and member restarts. Intermediate results may be skipped, and
-     * no result is older than the previous one. If a member cannot confirm that its state is up to date, the client
-     * switches to another member within a few seconds.
-     *
-     * <p>The member runs the query again after commands that may affect the result ({@code StateMachine.topic}). A
-     * watch counts as one pending call on both this client and the member.
-     *
-     * @param query the argument of {@code StateMachine.query} on the members
-     * @param listener receives the results on the threads that complete this client's futures. If the listener throws,
-     *     the exception is logged and the listener still receives the next result. A failed query is also logged, and
-     *     is retried with increasing backoff
-     * @return a handle for ending the watch; closing the client also ends the watch
-     * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}
-     */
+    @Override
     public Watch watch(C query, Consumer<? super R> listener) {
-        Objects.requireNonNull(listener, "listener");
-        Bytes payload = encoded(query);
-        ClientWatch.Asker<R> asker = new ClientWatch.Asker<>() {
-            @Override
-            public @Nullable ClientCall<R> make(Bookmark seen, long known) {
-                ReadTerms terms = ReadTerms.of(Consistency.QUORUM.name(), seen.slot(), 0);
-                return thread.isClosed() || !budget.enter(payload.length())
-                        ? null
-                        : new ClientCall<>(
-                                terms, seen, known, payload, deadlineNanos(DEADLINE_MAX), answers, budget, callbacks);
-            }
-
-            @Override
-            public void send(ClientCall<R> call) {
-                PaxosClient.this.submit(call);
-            }
-        };
-        ClientWatch<R> watch = new ClientWatch<>(asker, listener, callbacks);
-        watch.ask();
-        return watch;
-    }
-
-    private Bytes encoded(C command) {
-        Bytes payload = commands.encode(command);
-        if (payload.length() > payloadBytesMax) {
-            throw new IllegalArgumentException("the command or query has " + payload.length()
-                    + " bytes; this client sends at most " + payloadBytesMax + " (PaxosClient.Builder.valueBytes)");
-        }
-        return payload;
-    }
-
-    private CompletableFuture<R> submit(
-            @Nullable ReadTerms terms, @Nullable Bookmark bookmark, C command, Duration callDeadline) {
-        if (callDeadline.isNegative() || callDeadline.isZero()) {
-            throw new IllegalArgumentException("the deadline " + callDeadline + " must be positive");
-        }
-        Bytes payload = encoded(command);
-        if (thread.isClosed()) {
-            return CompletableFuture.failedFuture(ClientRuntime.closedException(false));
-        }
-        if (!budget.enter(payload.length())) {
-            return CompletableFuture.failedFuture(overloaded());
-        }
-        ClientCall<R> call =
-                new ClientCall<>(terms, bookmark, 0, payload, deadlineNanos(callDeadline), answers, budget, callbacks);
-        submit(call);
-        return call;
-    }
-
-    private void submit(ClientCall<R> call) {
-        submitted.add(call);
-        thread.wake();
+        return calls.watch(query, listener);
     }
 
     /**
@@ -309,7 +123,8 @@ public final class PaxosClient<C, R> implements AutoCloseable {
 
     private MembershipChange change(Members.Request request) {
         long id = request.id() == 0 ? ThreadLocalRandom.current().nextLong() | 1 : request.id();
-        ClientChange change = new ClientChange(request, id, deadlineNanos(request.deadline()), budget, callbacks);
+        ClientChange change = new ClientChange(
+                request, id, thread.deadlineNanos(request.deadline()), thread.budget(), thread.callbacks());
         submit(change);
         return change;
     }
@@ -325,53 +140,19 @@ public final class PaxosClient<C, R> implements AutoCloseable {
      */
     public CompletableFuture<MemberList> listMembers() {
         long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-        ListCall call = new ListCall(id, deadlineNanos(deadline), budget, callbacks);
+        ListCall call = new ListCall(id, thread.deadlineNanos(defaultDeadline()), thread.budget(), thread.callbacks());
         submit(call);
         return call.future();
     }
 
     private void submit(MembersCall<?> call) {
-        if (thread.isClosed()) {
-            call.future().completeExceptionally(ClientRuntime.closedException(false));
-        } else if (!budget.enter(0)) {
-            call.future().completeExceptionally(overloaded());
-        } else {
-            membershipCalls.add(call);
-            thread.wake();
+        try {
+            thread.reserve(0);
+        } catch (PaxosException refusal) {
+            call.future().completeExceptionally(refusal);
+            return;
         }
-    }
-
-    static long deadlineNanos(Duration deadline) {
-        // A cap of one day is long enough in practice and keeps the nanoseconds from overflowing.
-        return System.nanoTime() + (deadline.compareTo(DEADLINE_MAX) < 0 ? deadline : DEADLINE_MAX).toNanos();
-    }
-
-    private PaxosException overloaded() {
-        return new PaxosException.Overloaded("this client has reached its limit: " + budget
-                + " (PaxosClient.Builder.inFlight); the call was not sent, try again later");
-    }
-
-    private void handOver() {
-        for (ClientCall<R> call = submitted.poll(); call != null; call = submitted.poll()) {
-            runtime.add(call);
-        }
-        for (MembersCall<?> call = membershipCalls.poll(); call != null; call = membershipCalls.poll()) {
-            runtime.add(call);
-        }
-    }
-
-    private void expire() {
-        thread.endInPlaceOfLoop(false);
-    }
-
-    private void failSubmitted() {
-        for (ClientCall<R> call = submitted.poll(); call != null; call = submitted.poll()) {
-            call.fail(ClientRuntime.closedException(false));
-        }
-        for (MembersCall<?> call = membershipCalls.poll(); call != null; call = membershipCalls.poll()) {
-            call.fail(ClientRuntime.closedException(false));
-        }
-        callbacks.serve();
+        thread.submit(call);
     }
 
     /**
@@ -545,15 +326,11 @@ public final class PaxosClient<C, R> implements AutoCloseable {
          * @throws PaxosException.InvalidConfiguration if any setting is invalid; the message lists all problems
          */
         public PaxosClient<C, R> start() {
-            return new PaxosClient<>(this, settings());
-        }
-
-        HostClient startForHosts() {
-            return new HostClient(settings(), deadline, valueBytesMax, callsMax, bytesMax, nativeEpoll);
+            return new PaxosClient<>(settings("PaxosClient.Builder"), commands, answers);
         }
 
         /** Validates all settings. */
-        private ClientSettings settings() {
+        ClientSettings settings(String builder) {
             List<String> problems = new ArrayList<>();
             List<HostPort> addresses = new ArrayList<>();
             for (String server : servers) {
@@ -598,13 +375,25 @@ public final class PaxosClient<C, R> implements AutoCloseable {
                 throw new PaxosException.InvalidConfiguration(problems);
             }
             return new ClientSettings(
-                    addresses, group, frameBytesMax, connectDeadline, retryInterval, keepAliveInterval, certificates);
+                    builder,
+                    addresses,
+                    group,
+                    callsMax,
+                    bytesMax,
+                    valueBytesMax,
+                    frameBytesMax,
+                    deadline,
+                    connectDeadline,
+                    retryInterval,
+                    keepAliveInterval,
+                    nativeEpoll,
+                    certificates);
         }
 
         private static void checkDuration(List<String> problems, String name, Duration value) {
             check(
                     problems,
-                    value.compareTo(Duration.ofMillis(1)) >= 0 && value.compareTo(DEADLINE_MAX) <= 0,
+                    value.compareTo(Duration.ofMillis(1)) >= 0 && value.compareTo(ClientSettings.DEADLINE_MAX) <= 0,
                     name + " " + value + " must be between 1 ms and 1 day");
         }
 

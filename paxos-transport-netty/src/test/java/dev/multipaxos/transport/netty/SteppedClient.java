@@ -2,23 +2,24 @@ package dev.multipaxos.transport.netty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.client.Callbacks;
 import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.transport.netty.client.ClientRequestBudget;
+import dev.multipaxos.transport.netty.client.ClientRuntime;
 import dev.multipaxos.transport.netty.client.ClientSettings;
-import dev.multipaxos.transport.netty.client.ClientThread;
 import dev.multipaxos.transport.netty.client.ClientWatch;
-import dev.multipaxos.transport.netty.client.routing.ClientRuntime;
-import dev.multipaxos.transport.netty.client.routing.HostClientRuntime;
+import dev.multipaxos.transport.netty.client.Connector;
+import dev.multipaxos.transport.netty.client.routing.HostCluster;
+import dev.multipaxos.transport.netty.client.routing.MemberLocator;
 import dev.multipaxos.transport.netty.io.MemoryNetwork;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.wire.client.ReadTerms;
 import java.time.Duration;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The runtime of a {@link PaxosClient} or a {@link HostClient} with default timeouts, connected to a {@link
@@ -46,8 +47,7 @@ public final class SteppedClient implements AutoCloseable {
     private final ClientRequestBudget room = new ClientRequestBudget(10_000, 1 << 20);
     private final String emptyBudget = room.toString();
     private final Callbacks callbacks = new Callbacks(loop, room::hasPending, () -> {});
-    private final ClientThread.Work runtime;
-    private final Consumer<ClientCall<Object>> add;
+    private final ClientRuntime runtime;
 
     public SteppedClient(Kind kind) {
         this(kind, 1 << 20);
@@ -56,23 +56,24 @@ public final class SteppedClient implements AutoCloseable {
     public SteppedClient(Kind kind, int outboundBytes) {
         cluster = new ModelCluster(network, kind == Kind.HOST_CLIENT);
         ClientSettings settings = new ClientSettings(
+                "Builder",
                 ModelCluster.MEMBERS.stream().map(MemoryNetwork::address).toList(),
                 1,
+                10_000,
+                Math.max(0, outboundBytes - FRAME_BYTES) / 2, // The write queue holds twice this size, plus one frame.
                 FRAME_BYTES,
+                FRAME_BYTES,
+                NO_DEADLINE,
                 Duration.ofSeconds(2),
                 RETRY_INTERVAL,
                 KEEP_ALIVE_INTERVAL,
+                false,
                 null);
         Resolver resolver = new Resolver("unused"); // Literal addresses need no thread.
-        if (kind == Kind.HOST_CLIENT) {
-            var ofHosts = new HostClientRuntime(settings, network.loops, callbacks, resolver, outboundBytes);
-            runtime = ofHosts;
-            add = call -> ofHosts.add("group", call, call.terms != null && call.terms.isOfLevelReads());
-        } else {
-            var ofNodes = new ClientRuntime<Object>(settings, network.loops, callbacks, resolver, outboundBytes);
-            runtime = ofNodes;
-            add = ofNodes::add;
-        }
+        runtime = new ClientRuntime(
+                new Connector(settings, network.loops, loop, resolver),
+                callbacks,
+                kind == Kind.HOST_CLIENT ? HostCluster::new : MemberLocator::new);
         runtime.start();
     }
 
@@ -81,19 +82,23 @@ public final class SteppedClient implements AutoCloseable {
     }
 
     public ClientCall<Object> propose(String command, Duration deadline) {
-        return submit(call(null, null, 0, command, deadline));
+        return submit(call(ClientCall.Request.command(null), command, deadline));
     }
 
     /** Sends a read to the leader. A {@code QUORUM} read goes to the nearest member instead. */
     ClientCall<Object> read(ReadTerms.Guarantee guarantee, Duration deadline) {
-        return submit(call(new ReadTerms(guarantee), null, 0, "query", deadline));
+        return read(Freshness.of(Consistency.valueOf(guarantee.name())), deadline);
+    }
+
+    ClientCall<Object> read(Freshness freshness, Duration deadline) {
+        return submit(call(ClientCall.Request.read(freshness, false, 0), "query", deadline));
     }
 
     ClientWatch<Object> watch(Consumer<Object> listener) {
         ClientWatch.Asker<Object> asker = new ClientWatch.Asker<>() {
             @Override
-            public ClientCall<Object> make(Bookmark seen, long known) {
-                return call(new ReadTerms(ReadTerms.Guarantee.QUORUM), seen, known, "query", NO_DEADLINE);
+            public ClientCall<Object> make(ClientCall.Request request) {
+                return call(request, "query", NO_DEADLINE);
             }
 
             @Override
@@ -120,28 +125,22 @@ public final class SteppedClient implements AutoCloseable {
     }
 
     @SuppressWarnings("unchecked") // Every result is a string.
-    private ClientCall<Object> call(
-            @Nullable ReadTerms terms, @Nullable Bookmark seen, long known, String text, Duration deadline) {
+    private ClientCall<Object> call(ClientCall.Request request, String text, Duration deadline) {
         Bytes payload = Bytes.utf8(text);
         assertThat(room.enter(payload.length())).as("%s", room).isTrue();
         Codec<Object> results = (Codec<Object>) (Codec<?>) Codec.utf8();
         return new ClientCall<>(
-                terms, seen, known, payload, loop.nanoTime() + deadline.toNanos(), results, room, callbacks);
+                "group", request, payload, loop.nanoTime() + deadline.toNanos(), results, room, callbacks);
     }
 
     private ClientCall<Object> submit(ClientCall<Object> call) {
-        loop.execute(() -> {
-            add.accept(call);
-            runtime.flush();
-            callbacks.run();
-        });
+        loop.execute(() -> runtime.runTask(() -> runtime.add(call)));
         return call;
     }
 
     /** Fails the pending calls and closes the session. These are the first steps of a real client's {@code close()}. */
     public void closeSession() {
         runtime.close(() -> {});
-        callbacks.run();
     }
 
     @Override

@@ -45,16 +45,11 @@ final class NettyMutants {
                                 """)
                         .foundBy(FAULTY_NETWORK),
                 netty(
-                                "client/routing/ClientRuntime",
+                                "client/ClientCall",
                                 "SENT_ONCE_IS_NEVER_SENT",
                                 "a command that was sent once is reported as not executed when it times out",
-                                """
-                                call.submissions() > 0) {
-                                            call.fail(new PaxosException.OutcomeUnknown(
-                                                    "no response before the deadline: the command was sent and may be executed, now or"\
-                                """,
-                                "call.submissions() > 1) {\n"
-                                        + "            call.fail(new PaxosException.OutcomeUnknown(\"no response before the deadline: the command was sent and may be executed, now or\"")
+                                "return isCommand() && submissions > 0;",
+                                "return isCommand() && submissions > 1;")
                         .foundBy(FAULTY_NETWORK));
     }
 }

@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
+import dev.multipaxos.Freshness;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.session.NumberedCall;
 import dev.multipaxos.wire.Digest;
@@ -16,15 +17,45 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the result type
  */
-public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callbacks.Ended {
+public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, PendingCall {
 
-    /** The freshness that a query requires; null for a command. */
-    public final @Nullable ReadTerms terms;
+    /**
+     * What a call asks for.
+     *
+     * @param freshness the freshness that a query requires; null for a command
+     * @param bookmark the bookmark that the result advances
+     * @param nearest whether the query should go to the nearest replica
+     * @param known for a watch, the digest of the last result; otherwise 0
+     */
+    public record Request(
+            @Nullable Freshness freshness, @Nullable Bookmark bookmark, boolean nearest, long known) {
+        private static final Request COMMAND = new Request(null, null, false, 0);
 
-    private final @Nullable Bookmark bookmark;
+        public static Request command(@Nullable Bookmark bookmark) {
+            return bookmark == null ? COMMAND : new Request(null, bookmark, false, 0);
+        }
 
-    /** For a watch, the digest of the last result; otherwise 0. */
-    final long known;
+        /** Creates a query. A read that needs no leader always goes to the nearest replica, unless it is a plain local read. */
+        public static Request read(Freshness freshness, boolean nearest, long known) {
+            ReadTerms terms = termsOf(freshness);
+            return new Request(
+                    freshness,
+                    freshness.bookmark(),
+                    nearest || (terms.isOfLevelReads() && !terms.guarantee().needsLeader()),
+                    known);
+        }
+    }
+
+    /** The name of the group; empty for a standalone cluster. */
+    final String group;
+
+    private final Request request;
+
+    /** The digest that is sent with a watch's query; 0 for other calls. */
+    long known;
+
+    /** The call's position among the calls that were queued for its group's leader. */
+    long position;
 
     final Bytes payload;
     final long deadlineNanos;
@@ -50,18 +81,17 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
     private @Nullable Throwable failure;
 
     public ClientCall(
-            @Nullable ReadTerms terms,
-            @Nullable Bookmark bookmark,
-            long known,
+            String group,
+            Request request,
             Bytes payload,
             long deadlineNanos,
             Codec<R> answers,
             ClientRequestBudget budget,
             Callbacks callbacks) {
         super(callbacks.loop());
-        this.terms = terms;
-        this.bookmark = bookmark;
-        this.known = known;
+        this.group = group;
+        this.request = request;
+        this.known = request.known();
         this.payload = payload;
         this.deadlineNanos = deadlineNanos;
         this.answers = answers;
@@ -70,7 +100,41 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
     }
 
     public boolean isCommand() {
-        return terms == null;
+        return request.freshness() == null;
+    }
+
+    boolean prefersNearest() {
+        return request.nearest();
+    }
+
+    /** {@return the requirements that a query sends to the given {@linkplain Route#hostedGroup group}} */
+    public ReadTerms terms(int hostedGroup) {
+        Freshness freshness = Objects.requireNonNull(request.freshness());
+        return termsOf(hostedGroup == 0 ? freshness : freshness.inGroup(hostedGroup));
+    }
+
+    private static ReadTerms termsOf(Freshness freshness) {
+        return ReadTerms.of(freshness.consistency().name(), freshness.afterSlot(), freshness.ageNanos());
+    }
+
+    public boolean isWatch() {
+        return known != 0;
+    }
+
+    /** {@return the id of the hosted group that sent a watch's earlier results; 0 if there is none} */
+    public int watchedGroup() {
+        Bookmark seen = request.bookmark();
+        return isWatch() && seen != null ? seen.group() : 0;
+    }
+
+    /** Makes a watch's query return its result even if that result has not changed. */
+    void stopLongPolling() {
+        known = isWatch() ? Digest.NOTHING : 0;
+    }
+
+    @Override
+    public boolean mayTakeEffect() {
+        return isCommand() && submissions > 0;
     }
 
     /**
@@ -155,12 +219,16 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
      * Ends the call with a result.
      *
      * @param encoded the encoded result
+     * @param hostedGroup the {@linkplain Route#hostedGroup group} that responded
      * @param slot the slot that the server reported with the result. Any member that has executed this slot has a state
      *     at least as new as the result. The slot is 0 if the server runs an earlier version that does not report it
      */
-    void succeed(Bytes encoded, long slot) {
+    void succeed(Bytes encoded, int hostedGroup, long slot) {
         if (!ended) {
-            if (bookmark != null) {
+            Bookmark bookmark = request.bookmark();
+            if (bookmark != null && hostedGroup != 0) {
+                bookmark.inGroup(hostedGroup).raise(slot); // Hosts always report the slot.
+            } else if (bookmark != null) {
                 bookmark.raise(slot == 0 ? Long.MAX_VALUE : slot);
             }
             answer = encoded;
@@ -168,6 +236,7 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
         }
     }
 
+    @Override
     public void fail(Throwable why) {
         if (!ended) {
             failure = why;

@@ -1,127 +1,144 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.tls.Certificates;
+import java.time.Duration;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
- * Lets application threads wake a client's event loop when there are new calls, and lets them shut the loop down.
- * Thread-safe.
+ * Starts and stops a client's event loop, and passes the calls of application threads to it. Thread-safe.
  */
 public final class ClientThread {
-
-    /** The operations that the event loop runs. */
-    public interface Work {
-        void start();
-
-        /** Sends all calls that can be sent now. */
-        void flush();
-
-        /** Fails the calls whose deadline has passed. Another thread may call this on behalf of the loop. */
-        void expire();
-
-        /** Fails all pending and future calls. Another thread may call this on behalf of the loop. */
-        void endAll();
-
-        /**
-         * Fails the pending calls and closes all sessions. {@code done} runs when the servers have responded, or when
-         * no response is possible.
-         */
-        void close(Runnable done);
-
-        void disconnect();
-    }
 
     private static final Logger LOG = LoggerFactory.getLogger("dev.multipaxos.transport.netty.PaxosClient");
     private static final long SESSION_CLOSE_MILLIS_MAX = 500;
     private static final long POLL_MILLIS = 50;
 
-    private final @Nullable Certificates certificates;
+    private final ClientSettings settings;
     private final EventLoops loops;
-    private final Resolver resolver;
+    private final Resolver resolver = new Resolver("paxos-client-resolver");
+    private final ClientRequestBudget budget;
     private final Callbacks callbacks;
-    private final Work work;
-    private final Runnable handOver;
-    private final Runnable failSubmitted;
+    private final ClientRuntime runtime;
+    private final Queue<PendingCall> submitted = new ConcurrentLinkedQueue<>();
+    private final Set<ClientWatch<?>> watches = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean handOverPending = new AtomicBoolean();
     private volatile boolean closed;
 
-    /**
-     * Creates the wrapper. {@code handOver} passes all submitted calls to {@code work}. {@code failSubmitted} fails all
-     * submitted calls, and may run on any thread.
-     */
-    public ClientThread(
-            ClientSettings settings,
-            EventLoops loops,
-            Resolver resolver,
-            Callbacks callbacks,
-            Work work,
-            Runnable handOver,
-            Runnable failSubmitted) {
-        this.certificates = settings.certificates();
-        this.loops = loops;
-        this.resolver = resolver;
-        this.callbacks = callbacks;
-        this.work = work;
-        this.handOver = handOver;
-        this.failSubmitted = failSubmitted;
-    }
-
-    public void start() {
+    /** Starts a client, which connects in the background. */
+    public ClientThread(ClientSettings settings, BiFunction<Connector, ClientRuntime, ClientRuntime.Cluster> cluster) {
+        this.settings = settings;
+        loops = new EventLoops(1, settings.nativeEpoll(), "paxos-client", Level.DEBUG);
+        budget = new ClientRequestBudget(settings.callsMax(), settings.bytesMax());
+        callbacks = new Callbacks(loops.next(), budget::hasPending, () -> endInPlaceOfLoop(false));
+        runtime = new ClientRuntime(new Connector(settings, loops, callbacks.loop(), resolver), callbacks, cluster);
+        Certificates certificates = settings.certificates();
         if (certificates != null) {
             certificates.begin(() -> 0);
         }
-        callbacks.loop().execute(work::start);
+        callbacks.loop().execute(runtime::start);
     }
 
-    public boolean isClosed() {
-        return closed;
+    public ClientSettings settings() {
+        return settings;
     }
 
-    /** Wakes the event loop after a call was submitted. */
-    public void wake() {
+    public ClientRequestBudget budget() {
+        return budget;
+    }
+
+    public Callbacks callbacks() {
+        return callbacks;
+    }
+
+    public long deadlineNanos(Duration deadline) {
+        Duration max = ClientSettings.DEADLINE_MAX;
+        return loops.nanoTime() + (deadline.compareTo(max) < 0 ? deadline : max).toNanos();
+    }
+
+    /**
+     * Reserves capacity for a call, which must then be submitted.
+     *
+     * @throws PaxosException if the client is closed or has reached its limit
+     */
+    public void reserve(int bytes) {
+        if (closed) {
+            throw PendingCall.closedException(false);
+        } else if (!budget.enter(bytes)) {
+            throw new PaxosException.Overloaded("this client has reached its limit: " + budget + " ("
+                    + settings.builder() + ".inFlight); the call was not sent, try again later");
+        }
+    }
+
+    /** Registers a watch, so that it ends when the client is closed. */
+    void register(ClientWatch<?> watch) {
+        watches.add(watch);
+        watch.whenEnded(() -> watches.remove(watch));
+    }
+
+    /** Queues a call and wakes the event loop. */
+    public void submit(PendingCall call) {
+        submitted.add(call);
         if (!handOverPending.get() && handOverPending.compareAndSet(false, true)) {
             try {
                 callbacks.loop().execute(this::onSubmitted);
             } catch (RejectedExecutionException e) { // the client was closed concurrently
-                failSubmitted.run();
+                failSubmitted();
             }
         } else if (closed) {
-            failSubmitted.run();
+            failSubmitted();
         }
     }
 
     /** Passes all submitted calls to the event loop. Calls submitted during the flush are sent by the next flush. */
     private void onSubmitted() {
         handOverPending.set(false);
-        handOver.run();
-        work.flush();
+        handOver();
         callbacks.watch();
-        callbacks.run();
+        runtime.flush();
+    }
+
+    private void handOver() {
+        for (PendingCall call = submitted.poll(); call != null; call = submitted.poll()) {
+            runtime.add(call);
+        }
+    }
+
+    /** Fails the calls that the event loop will never take. May run on any thread. */
+    private void failSubmitted() {
+        for (PendingCall call = submitted.poll(); call != null; call = submitted.poll()) {
+            call.failClosed();
+        }
+        callbacks.serve();
     }
 
     /**
      * Fails calls on behalf of the event loop while the loop is in a callback. That callback may be waiting for one of
      * these calls.
      */
-    public void endInPlaceOfLoop(boolean all) {
-        handOver.run();
+    private void endInPlaceOfLoop(boolean all) {
+        handOver();
         if (all) {
-            work.endAll();
+            runtime.failAll();
         } else {
-            work.expire();
+            runtime.expire();
         }
     }
 
-    /** Implements {@link PaxosClient#close}. */
+    /** Implements {@code PaxosClient.close}. */
     public void close() {
         if (callbacks.isOnThread()) {
             Thread elsewhere = new Thread(this::close, "paxos-client-close");
@@ -134,22 +151,23 @@ public final class ClientThread {
                 return;
             }
             closed = true;
+            watches.forEach(watch -> watch.fail(PendingCall.closedException(false)));
             CountDownLatch sessionsClosed = new CountDownLatch(1);
             callbacks.loop().execute(() -> {
-                handOver.run();
-                work.close(sessionsClosed::countDown);
-                callbacks.run();
+                handOver();
+                runtime.close(sessionsClosed::countDown);
             });
             if (!awaitSessionsClosed(sessionsClosed)) {
                 LOG.debug("no response to the request to close the session; the session will expire");
             }
-            callbacks.loop().execute(work::disconnect);
+            callbacks.loop().execute(runtime::disconnect);
             resolver.close();
             callbacks.close(loops::close);
+            Certificates certificates = settings.certificates();
             if (certificates != null) {
                 certificates.close();
             }
-            failSubmitted.run();
+            failSubmitted();
         }
     }
 

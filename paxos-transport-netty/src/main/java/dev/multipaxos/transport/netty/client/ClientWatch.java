@@ -1,6 +1,8 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.Bookmark;
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.retry.Backoff;
@@ -15,11 +17,12 @@ import org.slf4j.LoggerFactory;
 /**
  * A client's watch, implemented as a series of long-polling queries. The member responds to each query when the result
  * differs from the previous result. A bookmark ensures that no result is older than the previous result, whichever
- * member serves the query.
+ * member serves the query. The bookmark also ties the watch to the group that sent the first result.
  *
  * @param <R> the result type
  */
 public final class ClientWatch<R> implements Watch {
+
     private static final Logger LOG = LoggerFactory.getLogger(ClientWatch.class);
     private static final long PAUSE_MILLIS = 500;
     private static final long PAUSE_MILLIS_MAX = 32_000;
@@ -29,73 +32,88 @@ public final class ClientWatch<R> implements Watch {
         /**
          * Creates a call without sending it.
          *
-         * @param seen the watch's bookmark, which the response advances
-         * @param known the digest of the previous result
-         * @return the call; null if the client has reached its limit of pending calls
+         * @throws PaxosException if the client is closed or has reached its limit of pending calls
          */
-        @Nullable
-        ClientCall<R> make(Bookmark seen, long known);
+        ClientCall<R> make(ClientCall.Request request);
 
-        /** Sends a call. */
         void send(ClientCall<R> call);
     }
 
     private final Asker<R> asker;
     private final Consumer<? super R> listener;
     private final Callbacks callbacks;
-    private final Bookmark seen = new Bookmark();
-    private volatile boolean closed;
+    private final Freshness freshness = Freshness.of(Consistency.QUORUM).andAfter(new Bookmark());
+    private final CompletableFuture<Void> ended;
     private volatile @Nullable ClientCall<R> call;
 
     // Only one query is pending at a time, so these fields are never accessed concurrently.
     private long known = Digest.NOTHING;
     private int failures; // consecutive failures
+    private boolean warned; // since the last result
 
     public ClientWatch(Asker<R> asker, Consumer<? super R> listener, Callbacks callbacks) {
         this.asker = asker;
         this.listener = listener;
         this.callbacks = callbacks;
+        this.ended = new ClientFuture<>(callbacks.loop());
     }
 
     public void ask() {
-        ClientCall<R> next = closed ? null : asker.make(seen, known);
+        if (ended.isDone()) {
+            return;
+        }
+        ClientCall<R> next;
+        try {
+            next = asker.make(ClientCall.Request.read(freshness, true, known));
+        } catch (PaxosException.Overloaded full) {
+            retry(full);
+            return;
+        } catch (PaxosException closed) {
+            fail(closed);
+            return;
+        }
         call = next;
-        if (next != null) {
-            CompletableFuture<R> unused = next.whenComplete((answer, failure) -> onEnd(next, answer, failure));
-            asker.send(next);
-            if (closed) { // A concurrent close may have missed this call.
-                next.giveUp();
-            }
-        } else if (!closed) {
-            askLater();
+        CompletableFuture<R> unused = next.whenComplete((answer, failure) -> onEnd(next, answer, failure));
+        asker.send(next);
+        if (ended.isDone()) { // A concurrent close may have missed this call.
+            next.giveUp();
         }
     }
 
-    private void onEnd(ClientCall<R> ended, @Nullable R answer, @Nullable Throwable failure) {
-        if (closed || failure instanceof PaxosException.NodeStopped) {
+    private void onEnd(ClientCall<R> query, @Nullable R answer, @Nullable Throwable failure) {
+        if (ended.isDone()) {
             return;
-        }
-        if (failure != null) {
-            if (failures == 0) {
-                LOG.warn("a watch query failed and will be retried until it succeeds: {}", failure.getMessage());
-            }
+        } else if (failure instanceof PaxosException.NotHere) {
+            LOG.warn("a watch has ended: {}", failure.getMessage());
+            fail(failure);
+            return;
+        } else if (failure != null) {
             failures++;
-            askLater();
+            retry(failure);
             return;
         }
         failures = 0;
-        long digest = ended.digest();
-        if (digest == known) { // The member does not support watches.
+        warned = false;
+        long digest = query.digest();
+        if (digest == known) { // The member does not support watches, or the query was not a long poll.
             askLater();
             return;
         }
         known = digest;
         try {
             listener.accept(answer);
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             LOG.error("a watch listener threw an exception; it will still receive the next result", e);
         }
         ask();
+    }
+
+    private void retry(Throwable failure) {
+        if (!warned) {
+            warned = true;
+            LOG.warn("a watch query failed and will be retried until it succeeds: {}", failure.getMessage());
+        }
+        askLater();
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // No caller waits for the tasks scheduled on the loop.
@@ -106,9 +124,23 @@ public final class ClientWatch<R> implements Watch {
         }
     }
 
+    void fail(Throwable why) {
+        ended.completeExceptionally(why);
+    }
+
+    /** Runs an action when the watch has ended. */
+    void whenEnded(Runnable action) {
+        CompletableFuture<Void> unused = ended.whenComplete((nothing, failure) -> action.run());
+    }
+
+    @Override
+    public CompletableFuture<Void> ended() {
+        return ended;
+    }
+
     @Override
     public void close() {
-        closed = true;
+        ended.complete(null);
         ClientCall<R> last = call;
         if (last != null) {
             last.giveUp();

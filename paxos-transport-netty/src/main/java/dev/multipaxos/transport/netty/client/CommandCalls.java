@@ -23,19 +23,17 @@ import org.slf4j.LoggerFactory;
  * share a number, and a command gets a new number only if it was never placed in a slot under its old number.
  *
  * Owned by one event loop.
- *
- * @param <R> the result type
  */
-public final class CommandCalls<R> {
+public final class CommandCalls {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandCalls.class);
     private static final int RETRY_FACTOR_MAX = 16;
 
     private final Route link;
     private final SubmitFrames frames;
-    private final ArrayDeque<ClientCall<R>> waiting = new ArrayDeque<>();
+    private final ArrayDeque<ClientCall<?>> waiting = new ArrayDeque<>();
 
-    private final ClientSession<ClientCall<R>> session = new ClientSession<>(Limits.SESSION_WINDOW);
+    private final ClientSession<ClientCall<?>> session = new ClientSession<>(Limits.SESSION_WINDOW);
 
     /** Whether a numbered command is not in flight and must be resent. */
     private boolean resend;
@@ -56,7 +54,7 @@ public final class CommandCalls<R> {
 
     private @Nullable Runnable onSessionClosed;
 
-    public CommandCalls(Route link, SubmitFrames frames) {
+    CommandCalls(Route link, SubmitFrames frames) {
         this.link = link;
         this.frames = frames;
     }
@@ -65,7 +63,7 @@ public final class CommandCalls<R> {
         return waiting.isEmpty() && session.floor() == session.next();
     }
 
-    public void add(ClientCall<R> call) {
+    public void add(ClientCall<?> call) {
         waiting.add(call);
     }
 
@@ -82,14 +80,14 @@ public final class CommandCalls<R> {
         if (resend) {
             resend = false;
             for (long sequence = session.floor(); sequence < session.next(); sequence++) {
-                ClientCall<R> call = session.find(sequence);
+                ClientCall<?> call = session.find(sequence);
                 if (call != null && !call.isInFlight() && !send(call, now)) {
                     return false;
                 }
             }
         }
         while (session.hasCapacity() && !waiting.isEmpty()) {
-            ClientCall<R> call = waiting.remove();
+            ClientCall<?> call = waiting.remove();
             call.numbered(session.next());
             session.add(call);
             if (!send(call, now)) {
@@ -99,7 +97,7 @@ public final class CommandCalls<R> {
         return endFrame();
     }
 
-    private boolean send(ClientCall<R> call, long now) {
+    private boolean send(ClientCall<?> call, long now) {
         if (frames.isFullFor(call.payload.length()) && !endFrame()) {
             resend = true;
             return false;
@@ -112,7 +110,7 @@ public final class CommandCalls<R> {
 
     private boolean endFrame() {
         long frame = frames.id();
-        if (frames.send()) {
+        if (frames.send(link)) {
             return true;
         }
         refused(frame); // The write queue is full, so the frame was not sent. Retry later.
@@ -122,7 +120,7 @@ public final class CommandCalls<R> {
     private boolean sendOpening(long now) {
         openingFrame = frames.id();
         frames.add(session.ask(CommandCalls::nonce, now));
-        openingInFlight = frames.send();
+        openingInFlight = frames.send(link);
         return openingInFlight;
     }
 
@@ -165,7 +163,7 @@ public final class CommandCalls<R> {
             if (result.sequence() == 0) {
                 expired |= onSessionResult(result);
             } else if (session.isOpen() && session.id() == result.session()) {
-                ClientCall<R> call = session.find(result.sequence());
+                ClientCall<?> call = session.find(result.sequence());
                 if (call != null) {
                     expired |= result.status() == ClientMessage.Status.SESSION_EXPIRED;
                     onResult(call, result, results.slot());
@@ -177,14 +175,14 @@ public final class CommandCalls<R> {
         }
     }
 
-    private void onResult(ClientCall<R> call, ClientMessage.Result result, long slot) {
+    private void onResult(ClientCall<?> call, ClientMessage.Result result, long slot) {
         boolean onlyTry = call.submissions() <= 1;
         switch (result.status()) {
             case OK -> {
                 link.progress();
                 endRenewal();
                 session.remove(call);
-                call.succeed(result.payload(), slot);
+                call.succeed(result.payload(), link.hostedGroup(), slot);
             }
             case OVERLOADED -> {
                 if (onlyTry) {
@@ -252,7 +250,7 @@ public final class CommandCalls<R> {
         }
     }
 
-    private void fail(ClientCall<R> call, PaxosException why) {
+    private void fail(ClientCall<?> call, PaxosException why) {
         session.remove(call);
         call.fail(why);
     }
@@ -316,7 +314,7 @@ public final class CommandCalls<R> {
         }
         long ended = session.id();
         LOG.info("session {} has expired; the next command will open a new one", ended);
-        List<ClientCall<R>> neverTaken = new ArrayList<>();
+        List<ClientCall<?>> neverTaken = new ArrayList<>();
         session.lost(call -> {
             if (call.submissions() == 0) {
                 neverTaken.add(call);
@@ -379,7 +377,7 @@ public final class CommandCalls<R> {
         }
         boolean any = false;
         for (long sequence = session.floor(); sequence < session.next(); sequence++) {
-            ClientCall<R> call = session.find(sequence);
+            ClientCall<?> call = session.find(sequence);
             if (call != null && call.frame() == frame) {
                 call.refused();
                 any = true;
@@ -422,7 +420,7 @@ public final class CommandCalls<R> {
     }
 
     /** Removes the calls for which the predicate returns true. The predicate must end those calls. */
-    public void removeIf(Predicate<ClientCall<R>> ends) {
+    public void removeIf(Predicate<ClientCall<?>> ends) {
         waiting.removeIf(ends);
         session.forEach(call -> {
             if (ends.test(call)) {
@@ -441,6 +439,6 @@ public final class CommandCalls<R> {
         }
         onSessionClosed = done;
         frames.add(new Command(Command.Kind.CLOSE, session.id(), 0, session.floor(), Bytes.EMPTY));
-        return frames.send();
+        return frames.send(link);
     }
 }

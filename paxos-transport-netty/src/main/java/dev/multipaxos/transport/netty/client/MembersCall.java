@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the result type
  */
-public abstract class MembersCall<T> implements Callbacks.Ended {
+public abstract class MembersCall<T> implements PendingCall {
 
     private final long deadlineNanos;
     private final ClientRequestBudget budget;
@@ -63,7 +63,7 @@ public abstract class MembersCall<T> implements Callbacks.Ended {
     /** Fails the call because its deadline has passed. */
     abstract void expire(String lastError);
 
-    /** {@return whether the request may still take effect if the call fails now} */
+    @Override
     public boolean mayTakeEffect() {
         return false;
     }
@@ -79,6 +79,7 @@ public abstract class MembersCall<T> implements Callbacks.Ended {
         }
     }
 
+    @Override
     public void fail(Throwable why) {
         if (!ended) {
             failure = why;

@@ -1,8 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.wire.ChangeStatus;
-import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +20,7 @@ public final class MembersCalls {
     private static final long RESEND_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final ServerLink link;
-    private final WriteQueue writeQueue;
+
     private final List<MembersCall<?>> open = new ArrayList<>();
     private long sentNanos;
     /** When the oldest unanswered request was sent; 0 if there is none. */
@@ -30,9 +28,9 @@ public final class MembersCalls {
     /** The latest description from the connected member. */
     private ClientMessage.@Nullable Description known;
 
-    public MembersCalls(ServerLink link, WriteQueue writeQueue) {
+    public MembersCalls(ServerLink link) {
         this.link = link;
-        this.writeQueue = writeQueue;
+
         this.sentNanos = link.nanoTime() - RESEND_NANOS;
     }
 
@@ -49,11 +47,7 @@ public final class MembersCalls {
         }
     }
 
-    /** Requests the membership from a newly connected member, which then also reports every change. */
     public void onConnected() {
-        if (link.knowsChanges()) {
-            offer(new ClientMessage.Describe(0));
-        }
         sentNanos = link.nanoTime() - RESEND_NANOS;
     }
 
@@ -77,15 +71,11 @@ public final class MembersCalls {
                 continue;
             }
             ClientMessage question = call.nextRequest(link.node());
-            if (question != null && offer(question)) {
+            if (question != null && link.offer(question)) {
                 sentNanos = now;
                 silentSinceNanos = silentSinceNanos == 0 ? now : silentSinceNanos;
             }
         }
-    }
-
-    private boolean offer(ClientMessage question) {
-        return writeQueue.offer(ClientCodec.head(question), ClientCodec.body(question)) == WriteQueue.Offer.QUEUED;
     }
 
     /** {@return how long the oldest unanswered request has been waiting} */

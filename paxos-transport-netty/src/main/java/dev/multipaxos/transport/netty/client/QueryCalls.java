@@ -8,18 +8,17 @@ import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import io.netty.util.collection.LongObjectHashMap;
 import java.util.ArrayDeque;
-import java.util.Objects;
+import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client's pending queries. Queries have no side effects, so each attempt has its own id and needs no deduplication.
  *
  * Owned by one event loop.
- *
- * @param <R> the result type
  */
-public final class QueryCalls<R> {
+public final class QueryCalls {
 
     /** The extra time allowed for the response to a watch query. A member may delay that response for up to 5 s. */
     private static final long WATCH_NANOS = 6_000_000_000L;
@@ -28,11 +27,11 @@ public final class QueryCalls<R> {
 
     private final Route link;
     private final SubmitFrames frames;
-    private final ArrayDeque<ClientCall<R>> waiting = new ArrayDeque<>();
+    private final ArrayDeque<ClientCall<?>> waiting = new ArrayDeque<>();
     /** The queries in flight, by the id of the frame that carried them. */
-    private final LongObjectHashMap<ClientCall<R>> inFlight = new LongObjectHashMap<>();
+    private final LongObjectHashMap<ClientCall<?>> inFlight = new LongObjectHashMap<>();
 
-    public QueryCalls(Route link, SubmitFrames frames) {
+    QueryCalls(Route link, SubmitFrames frames) {
         this.link = link;
         this.frames = frames;
     }
@@ -44,19 +43,38 @@ public final class QueryCalls<R> {
     /** {@return whether any pending query must see the latest writes} */
     public boolean wantLatest() {
         return Stream.concat(waiting.stream(), inFlight.values().stream())
-                .anyMatch(query -> query.terms != null && query.terms.guarantee() != Guarantee.LOCAL);
+                .anyMatch(query -> query.terms(0).guarantee() != Guarantee.LOCAL);
     }
 
-    public void add(ClientCall<R> query) {
+    /** {@return whether any pending query is not a watch, and should therefore get a prompt response} */
+    public boolean hasPlainReads() {
+        return waiting.stream().anyMatch(query -> !query.isWatch())
+                || inFlight.values().stream().anyMatch(query -> !query.isWatch());
+    }
+
+    /** {@return whether all pending queries are watches that have been sent} */
+    boolean isOnlyWatching() {
+        return waiting.isEmpty() && !hasPlainReads();
+    }
+
+    void add(ClientCall<?> query) {
         waiting.add(query);
     }
 
     /** Sends the waiting queries. */
-    public void send(long now) {
+    void send(long now) {
         while (!waiting.isEmpty()) {
-            ClientCall<R> query = waiting.element();
+            ClientCall<?> query = waiting.element();
+            if (query.watchedGroup() != 0 && query.watchedGroup() < link.hostedGroup()) {
+                waiting.remove()
+                        .fail(new PaxosException.NotHere(
+                                "group \"" + query.group
+                                        + "\" was removed, and another group now has its name: start a new watch",
+                                List.of()));
+                continue;
+            }
             long frame = frames.id();
-            if (!frames.send(known(Objects.requireNonNull(query.terms)), query.known, query.payload)) {
+            if (!frames.send(link, known(query.terms(link.hostedGroup())), query.known, query.payload)) {
                 return;
             }
             waiting.remove();
@@ -78,7 +96,7 @@ public final class QueryCalls<R> {
      * member can serve disrupts the other queries less and less often.
      */
     public boolean hasTimedOut(long now, long retryNanos) {
-        for (ClientCall<R> query : inFlight.values()) {
+        for (ClientCall<?> query : inFlight.values()) {
             long timeoutNanos = Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, query.tries() - 1);
             if (now - query.sentNanos() - (query.known == 0 ? 0 : WATCH_NANOS) > timeoutNanos) {
                 return true;
@@ -93,20 +111,20 @@ public final class QueryCalls<R> {
                 .anyMatch(query -> query.tries() == 1 && now - query.sentNanos() > query.deadlineNanos - now);
     }
 
-    /** {@return whether the query that was sent in the given frame is still in flight} */
-    public boolean isInFlight(long frame) {
-        return inFlight.containsKey(frame);
+    /** {@return the query that is in flight in the given frame; null if there is none} */
+    public @Nullable ClientCall<?> inFlight(long frame) {
+        return inFlight.get(frame);
     }
 
     public void onResult(ClientMessage.QueryResult result) {
-        ClientCall<R> query = inFlight.remove(result.id());
+        ClientCall<?> query = inFlight.remove(result.id());
         if (query == null) {
             return;
         }
         switch (result.status()) {
             case OK -> {
                 link.progress();
-                query.succeed(result.payload(), result.slot());
+                query.succeed(result.payload(), link.hostedGroup(), result.slot());
             }
             case QUERY_FAILED ->
                 query.fail(new PaxosException.QueryFailed(
@@ -136,7 +154,7 @@ public final class QueryCalls<R> {
 
     /** Requeues the query of a refused frame. */
     public void onRefused(long frame) {
-        ClientCall<R> query = inFlight.remove(frame);
+        ClientCall<?> query = inFlight.remove(frame);
         if (query != null) {
             requeue(query);
         }
@@ -148,13 +166,13 @@ public final class QueryCalls<R> {
         inFlight.clear();
     }
 
-    private void requeue(ClientCall<R> query) {
+    private void requeue(ClientCall<?> query) {
         query.refused();
         waiting.add(query);
     }
 
     /** Removes the calls for which the predicate returns true. The predicate must end those calls. */
-    public void removeIf(Predicate<ClientCall<R>> ends) {
+    public void removeIf(Predicate<ClientCall<?>> ends) {
         waiting.removeIf(ends);
         inFlight.values().removeIf(ends);
     }

@@ -1,14 +1,23 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.wire.client.ClientMessage;
+
 /**
  * The interface through which a client's calls use the link to the member that serves them. Owned by one event loop.
  */
 public interface Route {
-
     boolean isConnected();
 
     /** {@return whether the member supports leaderless reads and reads with bounded staleness} */
-    boolean knowsReads();
+    default boolean knowsReads() {
+        return true;
+    }
+
+    /** {@return the group's id in the catalog of its hosts; 0 for a standalone cluster} */
+    int hostedGroup();
+
+    /** Queues a copy of a message for the member. Returns false if there is no room or no connection. */
+    boolean offer(ClientMessage message);
 
     /** Records a response, and thereby resets the count of consecutive failures. */
     void progress();
@@ -18,4 +27,7 @@ public interface Route {
 
     /** Switches to another member. */
     void leave(String why);
+
+    /** {@return a description of the last error} */
+    String lastError();
 }

@@ -1,17 +1,15 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.connection.Connection;
-import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashSet;
@@ -23,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's connection to the presumed leader. Whenever the connection is lost or abandoned, the link reconnects to
+ * A client's connection to one server. Whenever the connection is lost or abandoned, the link reconnects to
  * the same or another member. The link also tracks the backoff during which no requests should be sent.
  *
  * Owned by one event loop.
@@ -31,18 +29,15 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class ServerLink implements ServerConnection.Listener, Route {
 
-    /** Receives the link's events. */
+    /** Receives the link's events. The link then makes the {@link ClientRuntime} flush. */
     public interface User {
-        /** Called when a new connection is ready. No frames have been sent on it yet. */
+        /** Called when a new connection is ready. Only a request for the membership has been queued on it. */
         void onConnected();
 
         /** Called when a backoff pause ends and frames can be sent again. */
-        void onReady();
+        default void onReady() {}
 
         void onMessage(ClientMessage message);
-
-        /** Called after all available messages have been delivered. */
-        void onBurstEnd();
 
         /** Called when the connection is closed. Any frames in flight may be lost. */
         void onDisconnected();
@@ -69,9 +64,10 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final ClientSettings settings;
-    private final EventLoops loops;
+    private final Connector connector;
+    private final ClientRuntime runtime;
     private final EventLoop loop;
-    private final Resolver resolver;
+
     private final Servers servers;
     private final WriteQueue writeQueue;
     private final User user;
@@ -94,22 +90,17 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     private final Set<String> errorsLogged = new LinkedHashSet<>();
     private boolean closed;
 
-    public ServerLink(
-            ClientSettings settings,
-            EventLoops loops,
-            EventLoop loop,
-            Resolver resolver,
-            WriteQueue writeQueue,
-            User user,
-            Choice choice) {
-        this.choice = choice;
-        this.settings = settings;
-        this.loops = loops;
-        this.loop = loop;
-        this.resolver = resolver;
-        this.servers = new Servers(settings.servers(), loops::nanoTime);
-        this.writeQueue = writeQueue;
+    public ServerLink(Connector connector, ClientRuntime runtime, User user, Choice choice) {
+        this.settings = connector.settings();
+        this.connector = connector;
+        this.runtime = runtime;
+        this.loop = connector.loop();
+        this.servers = new Servers(settings.servers(), connector::nanoTime);
+        // The write queue holds twice the pending bytes, because a retry may queue a call before its first copy is
+        // sent.
+        this.writeQueue = new WriteQueue(2 * settings.bytesMax() + settings.frameBytesMax());
         this.user = user;
+        this.choice = choice;
     }
 
     /** Pairs this link with another link of the same client, so that both connect to the same cluster. */
@@ -152,15 +143,33 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         return knowsReads;
     }
 
-    public long nanoTime() {
-        return loops.nanoTime();
+    @Override
+    public int hostedGroup() {
+        return 0;
+    }
+
+    @Override
+    public boolean offer(ClientMessage message) {
+        return offer(ClientCodec.head(message), ClientCodec.body(message));
+    }
+
+    public boolean offer(Bytes head, Bytes body) {
+        return writeQueue.offer(head, body) == WriteQueue.Offer.QUEUED;
+    }
+
+    public void flush() {
+        writeQueue.flush();
+    }
+
+    long nanoTime() {
+        return connector.nanoTime();
     }
 
     public Servers servers() {
         return servers;
     }
 
-    /** {@return a description of the last error} */
+    @Override
     public String lastError() {
         return lastError;
     }
@@ -172,18 +181,18 @@ public final class ServerLink implements ServerConnection.Listener, Route {
 
     @Override
     public void pause() {
-        long now = loops.nanoTime();
+        long now = connector.nanoTime();
         if (now - notBeforeNanos < 0) {
             return; // All refusals that arrive during the same pause count as a single failure.
         }
         long pause = Math.max(PAUSE_NANOS_MIN, servers.pauseNanos());
         notBeforeNanos = now + pause;
-        loop.schedule(user::onReady, pause, TimeUnit.NANOSECONDS);
+        loop.schedule(() -> runtime.runTask(user::onReady), pause, TimeUnit.NANOSECONDS);
     }
 
     /** Ends the current pause. */
     public void resume() {
-        notBeforeNanos = loops.nanoTime();
+        notBeforeNanos = connector.nanoTime();
         user.onReady();
     }
 
@@ -232,7 +241,7 @@ public final class ServerLink implements ServerConnection.Listener, Route {
     }
 
     private void resolveAndConnect(HostPort server) {
-        resolver.resolve(server, servers.failures(), loop, (address, failure) -> {
+        connector.resolve(server, servers.failures(), address -> {
             if (address == null) {
                 onError(server, "its name cannot be resolved");
                 connectAfter(servers.pauseNanos());
@@ -246,16 +255,13 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         if (closed) {
             return;
         }
-        loops.client(loop, settings.connectDeadline(), new ChannelInitializer<Channel>() {
-                    @Override
-                    protected void initChannel(Channel channel) {
-                        ServerConnection made = new ServerConnection(server, channel, settings, ServerLink.this);
-                        opened = made;
-                        made.installOutbound(channel, withoutTls ? null : settings.certificates());
-                        withoutTls = false;
-                    }
+        connector
+                .connect(address, channel -> {
+                    ServerConnection made = new ServerConnection(server, channel, settings, this);
+                    opened = made;
+                    made.installOutbound(channel, withoutTls ? null : settings.certificates());
+                    withoutTls = false;
                 })
-                .connect(address)
                 .addListener(done -> {
                     if (!done.isSuccess()) {
                         opened = null;
@@ -288,8 +294,11 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         instance.learn(member.instanceId());
         errorsLogged.clear();
         writeQueue.connected(connection.channel());
-        notBeforeNanos = loops.nanoTime();
-        user.onConnected();
+        notBeforeNanos = connector.nanoTime();
+        if (knowsChanges) { // This request goes first, so its response precedes all others. Updates follow unasked.
+            offer(new ClientMessage.Describe(0));
+        }
+        runtime.runTask(user::onConnected);
     }
 
     @Override
@@ -297,12 +306,12 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         if (message instanceof ClientMessage.Description description) {
             instance.learn(description.instanceId());
         }
-        user.onMessage(message);
+        runtime.handle(() -> user.onMessage(message));
     }
 
     @Override
     public void onBurstEnd() {
-        user.onBurstEnd();
+        runtime.flush();
     }
 
     @Override
@@ -337,6 +346,6 @@ public final class ServerLink implements ServerConnection.Listener, Route {
         opened = null;
         admitted = null;
         connectAfter(servers.pauseNanos());
-        user.onDisconnected();
+        runtime.handle(user::onDisconnected);
     }
 }

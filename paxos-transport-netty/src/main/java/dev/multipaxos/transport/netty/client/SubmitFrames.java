@@ -1,14 +1,11 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;
 import java.util.Arrays;
-import java.util.function.Predicate;
 
 /** Assembles a client's frames in one reused array, which the write queue copies. Owned by the client's event loop. */
 public final class SubmitFrames {
@@ -22,19 +19,8 @@ public final class SubmitFrames {
     private byte[] commands = new byte[8 * 1024];
     private int bytes;
     private long lastId;
-    private Predicate<ClientMessage> queue = message -> false;
 
-    public SubmitFrames(WriteQueue writeQueue, int frameBytesMax) {
-        this(frameBytesMax);
-        queue = message ->
-                writeQueue.offer(ClientCodec.head(message), ClientCodec.body(message)) == WriteQueue.Offer.QUEUED;
-    }
-
-    /**
-     * Creates an instance that several groups can share. Its frame ids never repeat. {@link #sendTo} sets the
-     * destination of the frames.
-     */
-    public SubmitFrames(int frameBytesMax) {
+    SubmitFrames(int frameBytesMax) {
         this.commandsBytesMax = Math.min(COMMANDS_BYTES_MAX, frameBytesMax - HEAD_BYTES_MAX);
     }
 
@@ -62,32 +48,19 @@ public final class SubmitFrames {
     }
 
     /** Queues the added commands, if any. Returns false if the queue is full. */
-    boolean send() {
+    boolean send(Route to) {
         if (bytes == 0) {
             return true;
         }
         Bytes body = Bytes.wrap(commands, 0, bytes);
         bytes = 0;
         lastId++;
-        return offer(new ClientMessage.Submit(lastId, body));
+        return to.offer(new ClientMessage.Submit(lastId, body));
     }
 
     /** Queues a query under the next id. Returns false if the queue is full. */
-    boolean send(ReadTerms terms, long known, Bytes query) {
+    boolean send(Route to, ReadTerms terms, long known, Bytes query) {
         lastId++;
-        return offer(new ClientMessage.Query(lastId, terms, known, query));
-    }
-
-    /** Queues a message without assigning an id. Returns false if the queue is full. */
-    public boolean offer(ClientMessage message) {
-        return queue.test(message);
-    }
-
-    /**
-     * Sets the destination of subsequent frames. The destination must copy each frame, and must return whether there
-     * was room for the frame.
-     */
-    public void sendTo(Predicate<ClientMessage> other) {
-        queue = other;
+        return to.offer(new ClientMessage.Query(lastId, terms, known, query));
     }
 }

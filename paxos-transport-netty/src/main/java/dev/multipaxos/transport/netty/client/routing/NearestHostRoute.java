@@ -1,5 +1,7 @@
 package dev.multipaxos.transport.netty.client.routing;
 
+import dev.multipaxos.transport.netty.client.ClientCall;
+import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.QueryCalls;
 import dev.multipaxos.transport.netty.client.Route;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -8,12 +10,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The reads that a client sends to the nearest host of one group. That host is selected by a race: the client sends a
+ * The route to the nearest host of one group. That host is selected by a race: the client sends a
  * locate request to all hosts in parallel, and the winner is the first host to report that it runs the group. If no
  * host wins, the reads take the same route as the group's other calls. Only reads start a race, so an idle client sends
  * no requests. Owned by one event loop.
  */
-final class NearestGroupReplicaReads implements Route {
+final class NearestHostRoute implements Route {
 
     /**
      * The interval at which the race is repeated while reads succeed. Since the last race, a nearer host may have
@@ -27,12 +29,9 @@ final class NearestGroupReplicaReads implements Route {
      */
     private static final long LEFT_OUT_NANOS = 10_000_000_000L;
 
-    private final String name;
-    private final GroupCalls group;
-    private final GroupCalls.Shared shared;
-
-    /** The pending reads. All reads in flight were sent to {@link #host}. */
-    private final QueryCalls<Object> queries;
+    private final CatalogLocator group;
+    private final HostCluster cluster;
+    private final Connector connector;
 
     /** The hosts that may still win the race. The set is non-empty exactly while {@link #raceNumber} is not 0. */
     private final Set<Integer> runners = new HashSet<>();
@@ -40,7 +39,7 @@ final class NearestGroupReplicaReads implements Route {
     private final Set<Integer> leftOut = new HashSet<>();
     private List<Integer> hosts = List.of();
 
-    // The host that receives reads, and the request id of the current race. Each is 0 if there is none.
+    // The host that has all reads in flight, and the request id of the current race. Each is 0 if there is none.
     private int host;
     private long raceNumber;
 
@@ -55,67 +54,56 @@ final class NearestGroupReplicaReads implements Route {
 
     private long awaitsSinceNanos;
 
-    NearestGroupReplicaReads(String name, GroupCalls group, GroupCalls.Shared shared) {
-        this.name = name;
+    NearestHostRoute(CatalogLocator group, HostCluster cluster, Connector connector) {
         this.group = group;
-        this.shared = shared;
-        this.queries = new QueryCalls<>(this, shared.frames);
+        this.cluster = cluster;
+        this.connector = connector;
     }
 
-    QueryCalls<Object> queries() {
-        return queries;
+    private QueryCalls reads() {
+        return group.calls().nearestReads();
     }
 
-    boolean isBusy() {
-        return raceNumber != 0 || !queries.isEmpty();
+    boolean isRacing() {
+        return raceNumber != 0;
     }
 
     /** {@return whether no read has been served for the idle time} */
     boolean isIdle(long now) {
-        return host == 0 || now - racedNanos > shared.idleNanos + RACE_EVERY_NANOS;
+        return host == 0 || now - racedNanos > connector.idleNanos() + RACE_EVERY_NANOS;
     }
 
-    /** Sends the pending reads, or starts a race if no host is selected. */
-    void send(long now) {
-        if (queries.isEmpty()) {
-            return;
-        } else if (host == 0) {
+    /** Returns whether the pending reads can be sent. Starts a race if no host is selected. */
+    boolean find(long now) {
+        if (host == 0) {
             race(now);
-            return;
-        }
-        if (!awaitsResponse) {
+        } else if (!awaitsResponse && reads().hasPlainReads()) {
             awaitsResponse = true;
             awaitsSinceNanos = now;
         }
-        shared.frames.sendTo(message -> group.offer(host, message));
-        queries.send(now);
+        return host != 0;
     }
 
     // ---- the race
 
     private void race(long now) {
-        if (raceNumber != 0 || shared.links.connected().isEmpty()) {
+        if (raceNumber != 0 || cluster.connected().isEmpty()) {
             return;
         }
         if (now - leftOutNanos > LEFT_OUT_NANOS) {
             leftOut.clear();
         }
         racedNanos = now;
-        raceNumber = ++shared.lastLocateRequest;
-        shared.byLocateRequest.put(raceNumber, group);
-        ClientMessage locate = new ClientMessage.Locate(raceNumber, name);
-        for (int each : host == 0 ? shared.links.connected() : hosts) {
-            if (!leftOut.contains(each) && shared.links.offer(each, locate)) {
+        raceNumber = cluster.beginLocate(group);
+        ClientMessage locate = new ClientMessage.Locate(raceNumber, group.name());
+        for (int each : host == 0 ? cluster.connected() : hosts) {
+            if (!leftOut.contains(each) && cluster.offer(each, locate)) {
                 runners.add(each);
             }
         }
         if (runners.isEmpty()) {
-            giveUp(now);
+            giveUp();
         }
-    }
-
-    boolean hasAsked(long id) {
-        return id == raceNumber;
     }
 
     /** Selects the first host that reported that it runs the group. */
@@ -140,7 +128,7 @@ final class NearestGroupReplicaReads implements Route {
     private void dropOut(int runner) {
         runners.remove(runner);
         if (raceNumber != 0 && runners.isEmpty()) {
-            giveUp(shared.links.nanoTime());
+            giveUp();
         }
     }
 
@@ -148,19 +136,16 @@ final class NearestGroupReplicaReads implements Route {
      * Ends the race without a winner. If no host is selected, the reads are handled like the group's other calls: they
      * wait until the group is found, and they fail if the group was removed or has stopped.
      */
-    private void giveUp(long now) {
+    private void giveUp() {
         endRace();
         if (host == 0) {
             leftOut.clear();
-            queries.removeIf(call -> {
-                group.add(call, now);
-                return true;
-            });
+            group.calls().fallBackToLeader();
         }
     }
 
     private void endRace() {
-        shared.byLocateRequest.remove(raceNumber);
+        cluster.endLocate(raceNumber);
         raceNumber = 0;
         runners.clear();
     }
@@ -169,7 +154,7 @@ final class NearestGroupReplicaReads implements Route {
     void forgetHost() {
         host = 0;
         awaitsResponse = false;
-        queries.onLost();
+        reads().onLost();
         endRace();
     }
 
@@ -180,25 +165,37 @@ final class NearestGroupReplicaReads implements Route {
         if (from == host) {
             awaitsResponse = false;
         }
-        boolean isOwn = queries.isInFlight(result.id());
-        if (isOwn && result.slot() == 0 && result.status() == ClientMessage.Status.OK) {
-            // The host has executed no slot. The group may be moving to this host, and the group's state may not have
-            // arrived yet.
-            forgetHost();
-            giveUp(shared.links.nanoTime());
-        } else {
-            queries.onResult(result);
+        ClientCall<?> read = reads().inFlight(result.id());
+        if (read == null) {
+            return false;
         }
-        return isOwn;
+        boolean isServed = result.status() == ClientMessage.Status.OK;
+        if (isServed && result.slot() == 0 && !read.terms(hostedGroup()).isOfLevelReads()) {
+            // The host has executed no slot. The group may be moving to this host, and the group's state may not have
+            // arrived yet. Reads with a freshness requirement have already waited for the state.
+            forgetHost();
+            giveUp();
+            return true;
+        }
+        reads().onResult(result);
+        long now = connector.nanoTime();
+        // A watch stays on a host that works. The winner of a race may be cut off from the other replicas.
+        if (isServed && !read.isWatch() && now - racedNanos > RACE_EVERY_NANOS) {
+            endRace();
+            race(now);
+        }
+        return true;
     }
 
     /**
      * Handles a {@code NotLeader} message. These reads need no leader, but a host also sends this message when it no
-     * longer runs the group.
+     * longer runs the group, or cannot confirm that a watched result is up to date.
      */
     void onNotLeader(int from, long frame) {
-        if (from == host && (frame == 0 || queries.isInFlight(frame))) {
+        if (from == host && frame == 0) {
             forgetHost();
+        } else if (from == host && reads().inFlight(frame) != null) {
+            leave("it cannot serve reads");
         }
     }
 
@@ -211,14 +208,14 @@ final class NearestGroupReplicaReads implements Route {
     }
 
     void onTime(long now) {
-        if (raceNumber != 0 && (now - racedNanos > shared.retryNanos || (host == 0 && queries.isEmpty()))) {
-            giveUp(now);
+        if (raceNumber != 0 && (now - racedNanos > connector.retryNanos() || (host == 0 && reads().isEmpty()))) {
+            giveUp();
         }
-        if ((awaitsResponse && now - awaitsSinceNanos > shared.retryNanos)
-                || queries.hasTimedOut(now, 2 * shared.retryNanos)) {
+        if ((awaitsResponse && now - awaitsSinceNanos > connector.retryNanos())
+                || reads().hasTimedOut(now, 2 * connector.retryNanos())) {
             leave("it does not respond");
             // If the current host is merely distant, it wins again and keeps serving the read.
-        } else if (queries.isHalfOver(now)) {
+        } else if (reads().isHalfOver(now)) {
             race(now);
         }
     }
@@ -231,18 +228,22 @@ final class NearestGroupReplicaReads implements Route {
     }
 
     @Override
-    public boolean knowsReads() {
-        return true;
+    public int hostedGroup() {
+        return group.hostedGroup();
     }
 
     @Override
-    public void progress() {
-        long now = shared.links.nanoTime();
-        if (now - racedNanos > RACE_EVERY_NANOS) {
-            endRace();
-            race(now);
-        }
+    public boolean offer(ClientMessage message) {
+        return group.offer(host, message);
     }
+
+    @Override
+    public String lastError() {
+        return group.lastError();
+    }
+
+    @Override
+    public void progress() {} // This route has no backoff: after failures, the reads take the leader's route.
 
     @Override
     public void pause() {
@@ -253,7 +254,7 @@ final class NearestGroupReplicaReads implements Route {
     public void leave(String why) {
         group.recordError("host " + host + ": " + why);
         leftOut.add(host);
-        leftOutNanos = shared.links.nanoTime();
+        leftOutNanos = connector.nanoTime();
         forgetHost();
     }
 }

@@ -1,17 +1,14 @@
 package dev.multipaxos.transport.netty.client.routing;
 
 import dev.multipaxos.transport.netty.client.ClientSettings;
+import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.ServerConnection;
 import dev.multipaxos.transport.netty.client.ServerLink;
 import dev.multipaxos.transport.netty.client.Servers;
-import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelInitializer;
-import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,18 +20,14 @@ import java.util.function.Consumer;
  * loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
-final class NearestReplicaSelector implements ServerLink.Choice {
+final class NearestMemberSelector implements ServerLink.Choice {
 
     private final ClientSettings settings;
-    private final EventLoops loops;
-    private final EventLoop loop;
-    private final Resolver resolver;
+    private final Connector connector;
 
-    NearestReplicaSelector(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
-        this.settings = settings;
-        this.loops = loops;
-        this.loop = loop;
-        this.resolver = resolver;
+    NearestMemberSelector(Connector connector) {
+        this.settings = connector.settings();
+        this.connector = connector;
     }
 
     @Override
@@ -66,7 +59,7 @@ final class NearestReplicaSelector implements ServerLink.Choice {
 
         void start(List<HostPort> candidates) {
             for (HostPort server : candidates) {
-                resolver.resolve(server, 0, loop, (address, failure) -> {
+                connector.resolve(server, 0, address -> {
                     if (address == null) {
                         drop();
                     } else if (!over) {
@@ -74,19 +67,16 @@ final class NearestReplicaSelector implements ServerLink.Choice {
                     }
                 });
             }
-            loop.schedule(this::giveUp, settings.connectDeadline().toNanos(), TimeUnit.NANOSECONDS);
+            connector.loop().schedule(this::giveUp, settings.connectDeadline().toNanos(), TimeUnit.NANOSECONDS);
         }
 
         private void connect(HostPort server, InetSocketAddress address) {
-            loops.client(loop, settings.connectDeadline(), new ChannelInitializer<Channel>() {
-                        @Override
-                        protected void initChannel(Channel channel) {
-                            channels.add(channel);
-                            new ServerConnection(server, channel, settings, new Runner(server))
-                                    .installOutbound(channel, settings.certificates());
-                        }
+            connector
+                    .connect(address, channel -> {
+                        channels.add(channel);
+                        new ServerConnection(server, channel, settings, new Runner(server))
+                                .installOutbound(channel, settings.certificates());
                     })
-                    .connect(address)
                     .addListener(done -> {
                         if (!done.isSuccess()) {
                             drop();

@@ -1,17 +1,16 @@
 package dev.multipaxos.transport.netty.client.routing;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.transport.netty.client.ClientSettings;
+import dev.multipaxos.transport.netty.client.ClientRuntime;
+import dev.multipaxos.transport.netty.client.Connector;
+import dev.multipaxos.transport.netty.client.GroupClient;
 import dev.multipaxos.transport.netty.client.ServerLink;
 import dev.multipaxos.transport.netty.client.Servers;
-import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.io.Resolver;
-import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
-import io.netty.channel.EventLoop;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,31 +22,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's connections, one to each host. While no host is connected, a discovery connection ({@code discoveryLink})
+ * A client's connections, one to each host, and the groups that it calls through them. While no host is connected, a
+ * discovery connection
  * tries the seed addresses. When a host responds, the discovery connection becomes the regular connection to that host.
  * Owned by one event loop.
  */
-final class HostLinks {
+public final class HostCluster implements ClientRuntime.Cluster {
+    private static final Logger LOG = LoggerFactory.getLogger(HostCluster.class);
 
-    /** Receives the events of the connections. */
-    interface User {
-        void onMessage(int host, ClientMessage message) throws WireException;
+    private final Connector connector;
+    private final ClientRuntime runtime;
+    private final Map<String, CatalogLocator> byName = new HashMap<>();
+    private final Map<Integer, CatalogLocator> byId = new HashMap<>();
+    private final Map<Long, CatalogLocator> byLocateRequest = new HashMap<>();
+    private long lastLocateRequest;
 
-        /** Called after a burst of messages has been delivered, or a host was connected. */
-        void onBurstEnd();
-
-        /** Called when a connection is lost. Any frames in flight to or from the host may be lost. */
-        void onDisconnected(int host);
-    }
-
-    private static final Logger LOG = LoggerFactory.getLogger(HostLinks.class);
-
-    private final ClientSettings settings;
-    private final EventLoops loops;
-    private final EventLoop loop;
-    private final Resolver resolver;
-    private final long outboundBytesMax;
-    private final User user;
     private final Map<Integer, Link> links = new HashMap<>();
     private final Map<Integer, HostPort> addresses = new HashMap<>();
     private final NavigableSet<Integer> connected = new TreeSet<>();
@@ -62,34 +51,50 @@ final class HostLinks {
     /** The highest membership version that any host has reported. */
     private long version;
 
-    /**
-     * Whether a message is being handled. If the handler closes a connection, {@code onBurstEnd} is called reentrantly.
-     */
-    private boolean reading;
-
     private boolean closed;
 
-    HostLinks(
-            ClientSettings settings,
-            EventLoops loops,
-            EventLoop loop,
-            Resolver resolver,
-            long outboundBytesMax,
-            User user) {
-        this.settings = settings;
-        this.loops = loops;
-        this.loop = loop;
-        this.resolver = resolver;
-        this.outboundBytesMax = outboundBytesMax;
-        this.user = user;
+    public HostCluster(Connector connector, ClientRuntime runtime) {
+        this.connector = connector;
+        this.runtime = runtime;
     }
 
-    long nanoTime() {
-        return loops.nanoTime();
+    @Override
+    public GroupClient group(String name) {
+        return byName.computeIfAbsent(name, unknown -> new CatalogLocator(unknown, this, connector))
+                .calls();
+    }
+
+    @Override
+    public Collection<GroupClient> groups() {
+        return byName.values().stream().map(CatalogLocator::calls).toList();
+    }
+
+    @Override
+    public void checkIdle(long now) {
+        byName.values().removeIf(group -> group.endIfIdle(now));
+    }
+
+    /** Routes the responses for another group id to a locator. The id 0 stands for no group. */
+    void changeId(CatalogLocator group, int from, int to) {
+        byId.remove(from);
+        if (to != 0) {
+            byId.put(to, group);
+        }
+    }
+
+    /** {@return a new id for locate requests} Their responses go to the given locator until {@link #endLocate}. */
+    long beginLocate(CatalogLocator group) {
+        byLocateRequest.put(++lastLocateRequest, group);
+        return lastLocateRequest;
+    }
+
+    void endLocate(long request) {
+        byLocateRequest.remove(request);
     }
 
     /** Starts discovery, unless a host is connected. */
-    void search() {
+    @Override
+    public void start() {
         if (connected.isEmpty() && discoveryLink == null && !closed) {
             discoveryLink = openLink(0);
         }
@@ -119,21 +124,25 @@ final class HostLinks {
     }
 
     /** Queues a frame. Returns false if the host is not connected or its queue is full. */
-    boolean offer(int host, Bytes head, Bytes body) {
-        Link to = links.get(host);
-        return to != null && to.queue.offer(head, body) == WriteQueue.Offer.QUEUED;
-    }
-
     boolean offer(int host, ClientMessage message) {
-        return offer(host, ClientCodec.head(message), ClientCodec.body(message));
+        Link to = links.get(host);
+        return to != null && to.link.offer(message);
     }
 
-    void flush() {
-        links.values().forEach(to -> to.queue.flush());
+    /** Queues a frame for one of a host's groups. */
+    boolean offer(int host, int group, ClientMessage message) {
+        Link to = links.get(host);
+        Bytes body = ClientCodec.body(message);
+        return to != null && to.link.offer(ClientCodec.routedHead(group, ClientCodec.head(message), body), body);
     }
 
-    /** Closes all connections permanently. */
-    void close() {
+    @Override
+    public void flush() {
+        links.values().forEach(to -> to.link.flush());
+    }
+
+    @Override
+    public void close() {
         closed = true;
         List.copyOf(links.values()).forEach(to -> to.link.close());
         endSearch();
@@ -170,7 +179,7 @@ final class HostLinks {
     }
 
     private final class Link implements ServerLink.User {
-        private final WriteQueue queue = new WriteQueue(outboundBytesMax);
+
         private final ServerLink link;
 
         /** The host id; 0 for the discovery connection. */
@@ -178,7 +187,7 @@ final class HostLinks {
 
         Link(int host) {
             this.host = host;
-            this.link = new ServerLink(settings, loops, loop, resolver, queue, this, this::choose);
+            this.link = new ServerLink(connector, runtime, this, this::choose);
         }
 
         private void choose(Servers seeds, Consumer<HostPort> chosen) {
@@ -202,43 +211,49 @@ final class HostLinks {
             first = first == null ? link : first;
             connected.add(host);
             endSearch();
-            offer(host, new ClientMessage.Describe(0));
-            onBurstEnd();
         }
 
+        /** Other messages, such as a notice that the catalog group has a new leader, affect no call. */
         @Override
         public void onMessage(ClientMessage message) {
-            reading = true;
-            try {
-                if (message instanceof ClientMessage.Description hosts) {
-                    link.progress();
-                    learn(hosts);
-                } else {
-                    user.onMessage(host, message);
+            if (message instanceof ClientMessage.Routed routed) {
+                onRouted(routed);
+            } else if (message instanceof ClientMessage.Located answer) {
+                CatalogLocator group = byLocateRequest.get(answer.id());
+                if (group != null) {
+                    group.onLocated(host, answer);
+                    runtime.wake(group.calls());
                 }
-            } catch (WireException e) {
-                LOG.warn("host {} sent a malformed message: {}", host, e.getMessage());
-                link.failed("it sent a malformed message");
-            } finally {
-                reading = false;
+            } else if (message instanceof ClientMessage.Description hosts) {
+                link.progress();
+                learn(hosts);
             }
         }
 
-        @Override
-        public void onReady() {}
-
-        @Override
-        public void onBurstEnd() {
-            if (!reading) {
-                user.onBurstEnd();
+        private void onRouted(ClientMessage.Routed routed) {
+            CatalogLocator group = byId.get(routed.group());
+            if (group == null) {
+                return;
+            }
+            try {
+                group.onMessage(host, ClientCodec.decode(routed.frame()));
+                runtime.wake(group.calls());
+            } catch (WireException e) {
+                LOG.warn("host {} sent a malformed message: {}", host, e.getMessage());
+                link.failed("it sent a malformed message");
             }
         }
 
         @Override
         public void onDisconnected() {
             if (links.get(host) == this && connected.remove(host)) {
-                search();
-                user.onDisconnected(host);
+                start();
+                for (CatalogLocator group : byName.values()) {
+                    group.onDisconnected(host);
+                    if (group.calls().isBusy()) {
+                        runtime.wake(group.calls());
+                    }
+                }
             }
         }
     }

@@ -1,0 +1,70 @@
+package dev.multipaxos;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Proposes commands to one consensus group. Code that uses this interface works unchanged with a standalone cluster and
+ * with a group of a {@link PaxosHost}, in a member's process and in any other process. {@link LocalGroup} and {@link
+ * RemoteGroup} add reads and watches.
+ *
+ * <p>All methods are thread-safe, and none blocks. The implementing class describes the threads on which futures
+ * complete. Later releases may add methods to this interface, so applications should implement it only in tests.
+ *
+ * @param <C> the type of commands
+ * @param <R> the type of results
+ */
+public interface GroupHandle<C, R> {
+
+    /**
+     * {@return the timeout of calls that specify no deadline} This is {@link Timing#callDeadline} on a member, and the
+     * builder's {@code deadline} on a client.
+     */
+    Duration defaultDeadline();
+
+    /**
+     * Proposes a command with the {@linkplain #defaultDeadline default timeout}.
+     *
+     * @param command the command
+     * @return the result; see {@link #propose(Object, Duration)}
+     */
+    default CompletableFuture<R> propose(C command) {
+        return propose(command, defaultDeadline());
+    }
+
+    /**
+     * Proposes a command. The command is resent when necessary, but is executed at most once. Concurrent commands may
+     * be executed in any order. To order two commands, wait for the result of the first.
+     *
+     * @param command the command, which must not be modified until the call completes
+     * @param deadline the timeout of the call
+     * @return the result. The future fails with a {@link PaxosException}, whose {@link
+     *     PaxosException#mayHaveBeenApplied} states whether the command may have been executed. It fails immediately
+     *     with {@link PaxosException.Overloaded} if too many calls are pending
+     * @throws IllegalArgumentException if the encoded command is larger than the {@code valueBytes} of the member's
+     *     {@link Limits} or of the client's builder, or the deadline is not positive
+     */
+    CompletableFuture<R> propose(C command, Duration deadline);
+
+    /**
+     * Proposes a command with the {@linkplain #defaultDeadline default timeout}, and advances a bookmark.
+     *
+     * @param command the command
+     * @param seen the bookmark, as in {@link #propose(Object, Bookmark, Duration)}
+     * @return the result; see {@link #propose(Object, Duration)}
+     */
+    default CompletableFuture<R> propose(C command, Bookmark seen) {
+        return propose(command, seen, defaultDeadline());
+    }
+
+    /**
+     * Proposes a command and advances a bookmark for read-your-writes.
+     *
+     * @param command the command
+     * @param seen advances to the command's slot, or slightly beyond, before the future completes. Reads {@linkplain
+     *     Freshness#after after} the bookmark then see the command
+     * @param deadline the timeout of the call
+     * @return the result; see {@link #propose(Object, Duration)}
+     */
+    CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline);
+}

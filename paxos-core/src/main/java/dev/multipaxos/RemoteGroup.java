@@ -1,0 +1,85 @@
+package dev.multipaxos;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Calls a group from a process that has no replica of it. {@code PaxosClient} implements this interface for a
+ * standalone cluster, and {@code HostClient.Group} implements it for a group of a {@link PaxosHost}. A member evaluates
+ * each query with {@link StateMachine#query}.
+ *
+ * @param <C> the type of commands and queries
+ * @param <R> the type of results
+ */
+public interface RemoteGroup<C, R> extends GroupHandle<C, R> {
+
+    /**
+     * Runs a query with the {@linkplain #defaultDeadline default timeout}.
+     *
+     * @param consistency the required consistency
+     * @param query the query
+     * @return the query's result; see {@link #read(Freshness, Object, Duration)}
+     */
+    default CompletableFuture<R> read(Consistency consistency, C query) {
+        return read(consistency, query, defaultDeadline());
+    }
+
+    /**
+     * Runs a query with the given consistency.
+     *
+     * @param consistency the required consistency
+     * @param query the query
+     * @param deadline the timeout of the call
+     * @return the query's result; see {@link #read(Freshness, Object, Duration)}
+     */
+    default CompletableFuture<R> read(Consistency consistency, C query, Duration deadline) {
+        return read(Freshness.of(consistency), query, deadline);
+    }
+
+    /**
+     * Runs a query with the {@linkplain #defaultDeadline default timeout}.
+     *
+     * @param freshness the required freshness
+     * @param query the query
+     * @return the query's result; see {@link #read(Freshness, Object, Duration)}
+     */
+    default CompletableFuture<R> read(Freshness freshness, C query) {
+        return read(freshness, query, defaultDeadline());
+    }
+
+    /**
+     * Runs a query, which does not go through the log. A read that needs no leader goes to the nearest replica, which
+     * is the one that responds first. If that replica lags, the client tries another one. A plain {@link
+     * Consistency#LOCAL} read is the exception: it goes to the leader, or to any replica if there is no leader.
+     *
+     * @param freshness the required freshness
+     * @param query the query, which may run more than once
+     * @param deadline the timeout of the call
+     * @return the query's result. The future fails with {@link PaxosException.QueryFailed} if the state machine or the
+     *     authorizer rejects the query. It may also fail with {@link PaxosException.Overloaded}, {@link
+     *     PaxosException.Unavailable}, {@link PaxosException.NodeStopped} or {@link PaxosException.NotHere}
+     * @throws IllegalArgumentException if the encoded query is larger than the client's {@code valueBytes}, or the
+     *     deadline is not positive
+     */
+    CompletableFuture<R> read(Freshness freshness, C query, Duration deadline);
+
+    /**
+     * Delivers the result of a query to a listener, and delivers the new result whenever it changes. The latest result
+     * is always delivered, even across lost connections, restarts and moves of the group. Intermediate results may be
+     * skipped, and no result is older than the previous one. If a member cannot confirm that its state is up to date,
+     * the client switches to another member within a few seconds.
+     *
+     * <p>The member runs the query again after commands that may affect the result ({@link StateMachine#topic}). A
+     * watch counts as one pending call on both this client and the member.
+     *
+     * @param query the query
+     * @param listener receives the results on the threads that complete this client's futures. If the listener throws,
+     *     the exception is logged and the listener still receives the next result. A failed query is also logged, and
+     *     is retried with increasing backoff
+     * @return the watch. It {@linkplain Watch#ended ends} when it or the client is closed, or when its group does not
+     *     exist. It never continues with a later group of the same name
+     * @throws IllegalArgumentException if the encoded query is larger than the client's {@code valueBytes}
+     */
+    Watch watch(C query, Consumer<? super R> listener);
+}

@@ -1,0 +1,221 @@
+package dev.multipaxos.transport.netty.client;
+
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+
+/**
+ * The state of a running client. It passes calls and timer events to the groups in use, and flushes their requests.
+ * Owned by one event loop. While the loop runs callbacks, {@link Callbacks} lets other threads fail calls.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // No caller waits for the tasks scheduled on the loop.
+public final class ClientRuntime {
+
+    /** A client's connections, and the groups that it reaches through them. */
+    public interface Cluster {
+        /** Connects, and maintains the connections from then on. */
+        void start();
+
+        /** {@return the client of the group with the given name, which is created if necessary} */
+        GroupClient group(String name);
+
+        Collection<GroupClient> groups();
+
+        /** Does the periodic work of an idle client. Called four times per keep-alive interval. */
+        void checkIdle(long now);
+
+        /** Writes the queued frames. */
+        void flush();
+
+        /** Closes the connections permanently. */
+        void close();
+    }
+
+    private static final long SWEEP_MILLIS = 20;
+    private static final long WATCH_SWEEP_NANOS = 200_000_000;
+
+    private final Connector connector;
+    private final Callbacks callbacks;
+    private final Cluster cluster;
+
+    /** The groups that the next sweep checks. Every group with pending calls is in this set or in {@link #watching}. */
+    private final Set<GroupClient> busy = new LinkedHashSet<>();
+
+    /** The groups that only wait for watched results. There may be thousands, so they are checked less often. */
+    private final Set<GroupClient> watching = new LinkedHashSet<>();
+
+    /** The groups that may have new requests to send. */
+    private final Queue<GroupClient> toFlush = new ArrayDeque<>();
+
+    /** The number of events being handled. A handler that closes a connection causes nested events. */
+    private int depth;
+
+    private long watchSweepNanos;
+    private boolean sweeping;
+    private boolean closed;
+
+    public ClientRuntime(
+            Connector connector, Callbacks callbacks, BiFunction<Connector, ClientRuntime, Cluster> cluster) {
+        this.connector = connector;
+        this.callbacks = callbacks;
+        this.watchSweepNanos = connector.nanoTime();
+        this.cluster = cluster.apply(connector, this);
+    }
+
+    public void start() {
+        callbacks.begin();
+        cluster.start();
+        long nanos = Math.max(TimeUnit.MILLISECONDS.toNanos(1), connector.idleNanos() / 4);
+        connector.loop().scheduleWithFixedDelay(() -> runTask(this::checkIdle), nanos, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    /** Queues a call; {@link #flush} sends it. */
+    public void add(PendingCall call) {
+        if (closed) {
+            call.failClosed();
+        } else if (call instanceof ClientCall<?> request) {
+            GroupClient group = cluster.group(request.group);
+            group.add(request);
+            wake(group);
+        } else {
+            GroupClient group = cluster.group("");
+            group.add((MembersCall<?>) call);
+            wake(group);
+        }
+    }
+
+    /** Makes the next flush and the next sweep include a group whose state has changed. */
+    public void wake(GroupClient group) {
+        if (!group.isFlushDue && !closed) {
+            group.isFlushDue = true;
+            toFlush.add(group);
+            busy.add(group);
+            sweepSoon();
+        }
+    }
+
+    /** Runs an event handler. Until it returns, {@link #flush} has no effect, so no callback sees a partial update. */
+    void handle(Runnable handler) {
+        depth++;
+        try {
+            handler.run();
+        } finally {
+            depth--;
+        }
+    }
+
+    /** Runs an event handler and then flushes. */
+    public void runTask(Runnable task) {
+        handle(task);
+        flush();
+    }
+
+    /** Sends all calls that can be sent now, and runs the callbacks. Must be the last action of an event loop task. */
+    void flush() {
+        if (depth == 0) {
+            handle(this::send);
+            callbacks.run();
+        }
+    }
+
+    private void send() {
+        long now = connector.nanoTime();
+        for (GroupClient group = toFlush.poll(); group != null; group = toFlush.poll()) {
+            group.isFlushDue = false;
+            if (!closed) {
+                group.send(now);
+            }
+        }
+        cluster.flush();
+    }
+
+    private void sweepSoon() {
+        if (!sweeping && !closed && !(busy.isEmpty() && watching.isEmpty())) {
+            sweeping = true;
+            connector.loop().schedule(() -> runTask(this::sweep), SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** A single timer for all calls. It fails expired calls, and retries calls that got no response. */
+    private void sweep() {
+        sweeping = false;
+        long now = connector.nanoTime();
+        if (now - watchSweepNanos >= WATCH_SWEEP_NANOS) {
+            watchSweepNanos = now;
+            busy.addAll(watching);
+            watching.clear();
+        }
+        for (GroupClient group : List.copyOf(busy)) {
+            group.expire(now);
+            if (group.isBusy() && !closed) {
+                group.onTime(now);
+            }
+            if (!group.isBusy()) {
+                busy.remove(group);
+            } else if (group.isOnlyWatching()) {
+                busy.remove(group);
+                watching.add(group);
+            } else {
+                wake(group);
+            }
+        }
+        sweepSoon();
+    }
+
+    private void checkIdle() {
+        if (!closed) {
+            long now = connector.nanoTime();
+            cluster.checkIdle(now);
+            for (GroupClient group : cluster.groups()) {
+                if (group.renewIfDue(now)) {
+                    wake(group);
+                }
+            }
+        }
+    }
+
+    /** Fails the calls whose deadline has passed. Another thread may call this on behalf of the loop. */
+    void expire() {
+        long now = connector.nanoTime();
+        busy.forEach(group -> group.expire(now));
+    }
+
+    /** Fails all pending and future calls. Another thread may call this on behalf of the loop. */
+    void failAll() {
+        closed = true;
+        cluster.groups().forEach(GroupClient::failAll);
+    }
+
+    /**
+     * Fails the pending calls and closes all sessions. {@code done} runs when the servers have responded, or when no
+     * response is possible.
+     */
+    public void close(Runnable done) {
+        failAll();
+        Set<GroupClient> closing = new HashSet<>();
+        for (GroupClient group : cluster.groups()) {
+            Runnable answered = () -> {
+                if (closing.remove(group) && closing.isEmpty()) {
+                    done.run();
+                }
+            };
+            if (group.commands().closeSession(answered)) {
+                closing.add(group);
+            }
+        }
+        if (closing.isEmpty()) {
+            done.run();
+        }
+        flush();
+    }
+
+    public void disconnect() {
+        cluster.close();
+    }
+}

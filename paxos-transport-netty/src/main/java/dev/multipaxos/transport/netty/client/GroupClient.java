@@ -1,0 +1,297 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.wire.client.ClientMessage;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's session with one group, and its pending calls to that group. The calls are resent after a lost connection,
+ * a leader change or a timeout, until their deadline. A {@link Locator} decides where they go. Owned by one event loop.
+ */
+public final class GroupClient {
+    private static final int RETRY_FACTOR_MAX = 16;
+
+    private final Locator locator;
+    private final Connector connector;
+    private final QueryCalls queries;
+    private final QueryCalls nearestReads;
+    private final @Nullable MembersCalls membershipCalls;
+    private CommandCalls commands;
+
+    /** The number of calls that have been queued for the leader. */
+    private long queued;
+
+    /** The start of the current wait for a response from the leader. */
+    private long waitStartNanos;
+
+    /** Whether the group is in the runtime's queue of groups to flush. */
+    boolean isFlushDue;
+
+    /** Creates a client whose locator has already created its routes. */
+    public GroupClient(Locator locator, Connector connector) {
+        this.locator = locator;
+        this.connector = connector;
+        this.commands = new CommandCalls(locator.leader(), connector.frames());
+        this.queries = new QueryCalls(locator.leader(), connector.frames());
+        this.nearestReads = new QueryCalls(locator.nearest(), connector.frames());
+        this.membershipCalls = locator.membershipCalls();
+        restartWait();
+    }
+
+    public CommandCalls commands() {
+        return commands;
+    }
+
+    /** {@return the reads that go to the leader, if there is one} */
+    public QueryCalls queries() {
+        return queries;
+    }
+
+    public QueryCalls nearestReads() {
+        return nearestReads;
+    }
+
+    /** {@return whether any command or read should go to the leader, if there is one} */
+    public boolean needsLeader() {
+        return !commands.isEmpty() || commands.isRenewing() || !queries.isEmpty();
+    }
+
+    public boolean isBusy() {
+        return isBusyBesidesNearestReads() || !nearestReads.isEmpty();
+    }
+
+    /** {@return whether the group has nothing to do except to wait for watched results to change} */
+    boolean isOnlyWatching() {
+        return !isBusyBesidesNearestReads() && nearestReads.isOnlyWatching();
+    }
+
+    private boolean isBusyBesidesNearestReads() {
+        return needsLeader() || hasMembershipCalls() || locator.isBusy();
+    }
+
+    private boolean hasMembershipCalls() {
+        return membershipCalls != null && !membershipCalls.isEmpty();
+    }
+
+    // ---- sending
+
+    /** Queues a call; {@link #send} sends it. */
+    void add(ClientCall<?> call) {
+        if (call.prefersNearest()) {
+            nearestReads.add(call);
+        } else {
+            addForLeader(call);
+        }
+    }
+
+    void add(MembersCall<?> call) {
+        Objects.requireNonNull(membershipCalls, "the catalog manages the members of a host's groups")
+                .add(call);
+    }
+
+    private void addForLeader(ClientCall<?> call) {
+        beginWait();
+        call.position = ++queued;
+        if (!call.isCommand()) {
+            queries.add(call);
+            return;
+        }
+        if (!locator.keepsSession() && commands.isEmpty() && isSessionIdle(connector.nanoTime())) {
+            abandonSession();
+        }
+        commands.add(call);
+    }
+
+    /**
+     * Sends the reads for the nearest replica to the leader instead. A watch's query then gets its response at once,
+     * because a delayed response would look like an unresponsive leader.
+     */
+    public void fallBackToLeader() {
+        nearestReads.onLost();
+        nearestReads.removeIf(call -> {
+            call.stopLongPolling();
+            addForLeader(call);
+            return true;
+        });
+    }
+
+    /** Sends all calls that can be sent now, commands first. */
+    void send(long now) {
+        if ((needsLeader() || hasMembershipCalls()) && locator.findLeader(now)) {
+            if (commands.send(now)) {
+                queries.send(now);
+            }
+            if (membershipCalls != null) {
+                membershipCalls.send(now);
+            }
+        }
+        if (!nearestReads.isEmpty() && locator.findNearest(now)) {
+            nearestReads.send(now);
+        }
+    }
+
+    // ---- responses
+
+    /** Passes a response of the presumed leader to its calls, and returns whether the message is such a response. */
+    public boolean onResponse(ClientMessage message) {
+        if (message instanceof ClientMessage.Results results) {
+            restartWait();
+            commands.onResults(results);
+        } else if (message instanceof ClientMessage.QueryResult result) {
+            restartWait();
+            queries.onResult(result);
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    /** Requeues the calls of a frame that the presumed leader has refused. */
+    public void onRefused(ClientMessage.NotLeader refusal) {
+        commands.onRefused(refusal.id(), refusal.diskFull());
+        queries.onRefused(refusal.id());
+    }
+
+    /** Requeues the calls in flight to the presumed leader, because they may have been lost. */
+    public void onLost() {
+        commands.onLost();
+        queries.onLost();
+    }
+
+    /** Handles the loss of the connection to the presumed leader. */
+    public void onDisconnected() {
+        commands.onDisconnected();
+        queries.onLost();
+    }
+
+    // ---- timeouts and failures
+
+    private void beginWait() {
+        if (!needsLeader() && !locator.isLocating()) {
+            restartWait();
+        }
+    }
+
+    /** Gives the presumed leader a full timeout to respond. */
+    public void restartWait() {
+        waitStartNanos = connector.nanoTime();
+    }
+
+    /** {@return the time since the last call to the leader began or got a response} */
+    public long silentNanos(long now) {
+        return now - waitStartNanos;
+    }
+
+    /** Marks timed-out commands for resending, and tries another member if the leader does not respond at all. */
+    void onTime(long now) {
+        long retryNanos = connector.retryNanos();
+        commands.onTime(now, retryNanos);
+        long silentNanos = Math.max(
+                needsLeader() ? silentNanos(now) : 0, membershipCalls == null ? 0 : membershipCalls.silentNanos(now));
+        if ((locator.leader().isConnected() || locator.isLocating())
+                && silentNanos > Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, locator.timeouts())) {
+            locator.onLeaderTimeout(silentNanos);
+        }
+        locator.onTime(now);
+    }
+
+    /** Fails the calls whose deadline has passed. */
+    void expire(long now) {
+        Predicate<ClientCall<?>> expires = call -> expire(call, now, locator.leader());
+        commands.removeIf(expires);
+        queries.removeIf(expires);
+        nearestReads.removeIf(call -> expire(call, now, locator.nearest()));
+        if (membershipCalls != null) {
+            membershipCalls.removeIf(call -> call.endIfDue(now, locator.leader().lastError()));
+        }
+    }
+
+    private boolean expire(ClientCall<?> call, long now, Route route) {
+        if (!call.isOver(now)) {
+            return false;
+        }
+        PaxosException refusal = call.isCommand() ? commands.refusal() : null;
+        if (call.mayTakeEffect()) {
+            call.fail(new PaxosException.OutcomeUnknown(
+                    "no response before the deadline: the command was sent and may be executed, now or"
+                            + " later. Last error: " + route.lastError()));
+        } else if (refusal != null) {
+            call.fail(refusal);
+        } else {
+            long slot = call.isCommand() ? 0 : call.terms(route.hostedGroup()).afterSlot();
+            call.fail(new PaxosException.Unavailable("no response before the deadline"
+                    + (call.isCommand() ? "; the command was not executed and will not be" : "")
+                    + (slot == 0 ? "" : "; the bookmark requires slot " + slot + ", and is valid only in its own group")
+                    + ". Last error: " + route.lastError()));
+        }
+        return true;
+    }
+
+    /** {@return a mark for {@link #failUpTo} that covers the calls that are queued for the leader now} */
+    public long mark() {
+        return queued;
+    }
+
+    /** Fails the calls that were queued for the leader before the mark was taken. */
+    public void failUpTo(long mark, Function<ClientCall<?>, PaxosException> why) {
+        Predicate<ClientCall<?>> fails = call -> {
+            if (call.position <= mark) {
+                call.fail(why.apply(call));
+            }
+            return call.position <= mark;
+        };
+        commands.removeIf(fails);
+        queries.removeIf(fails);
+        commands.endRenewal();
+    }
+
+    /** Fails all calls because the client is closed. */
+    void failAll() {
+        commands.removeIf(PendingCall::failClosed);
+        queries.removeIf(PendingCall::failClosed);
+        nearestReads.removeIf(PendingCall::failClosed);
+        if (membershipCalls != null) {
+            membershipCalls.removeIf(PendingCall::failClosed);
+        }
+    }
+
+    // ---- the session
+
+    private boolean isSessionIdle(long now) {
+        return commands.isSilent(now, connector.idleNanos());
+    }
+
+    /** Starts a keep-alive if one is due, and returns whether it did. Like a call, it is retried until it succeeds. */
+    boolean renewIfDue(long now) {
+        if (!locator.keepsSession() || !isSessionIdle(now)) {
+            return false;
+        }
+        beginWait();
+        commands.renew();
+        return true;
+    }
+
+    /**
+     * Abandons the session without closing it. Commands that the group never accepted move to the next session. Other
+     * commands are pending only if the group was removed, and they fail.
+     */
+    public void abandonSession() {
+        CommandCalls old = commands;
+        commands = new CommandCalls(locator.leader(), connector.frames());
+        old.removeIf(call -> {
+            if (call.mayTakeEffect()) {
+                call.fail(new PaxosException.OutcomeUnknown("group \"" + call.group
+                        + "\" was removed; it may have executed the command before its removal"));
+            } else {
+                commands.add(call);
+            }
+            return true;
+        });
+        queries.onLost();
+        locator.onSessionAbandoned();
+    }
+}

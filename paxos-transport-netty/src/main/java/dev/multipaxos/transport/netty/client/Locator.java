@@ -1,0 +1,52 @@
+package dev.multipaxos.transport.netty.client;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the members to which a {@link GroupClient} sends its calls, and passes their responses to it. Owned by one event
+ * loop.
+ */
+public interface Locator {
+
+    Route leader();
+
+    Route nearest();
+
+    /** Returns whether calls can be sent to the {@link #leader} now. If not, the locator continues its search. */
+    boolean findLeader(long now);
+
+    /** Returns whether reads can be sent to the {@link #nearest} replica now. If not, it continues its search. */
+    boolean findNearest(long now);
+
+    /** {@return whether a request for the leader's location is waiting for its response} */
+    default boolean isLocating() {
+        return false;
+    }
+
+    /** {@return whether the locator needs {@link #onTime} even if no call is pending} */
+    default boolean isBusy() {
+        return false;
+    }
+
+    /** Enforces the locator's own timeouts. */
+    void onTime(long now);
+
+    /** Gives up on a presumed leader that has not responded in time. */
+    void onLeaderTimeout(long silentNanos);
+
+    /** {@return the number of calls to {@link #onLeaderTimeout} since the last successful response} */
+    int timeouts();
+
+    /** {@return whether an idle session must be renewed} Otherwise the client abandons the session. */
+    default boolean keepsSession() {
+        return true;
+    }
+
+    /** Called after the client has abandoned its session. */
+    default void onSessionAbandoned() {}
+
+    /** {@return the pending membership calls; null if clients cannot manage the group's members} */
+    default @Nullable MembersCalls membershipCalls() {
+        return null;
+    }
+}

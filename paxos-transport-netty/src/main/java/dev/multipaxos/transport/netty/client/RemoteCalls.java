@@ -1,0 +1,82 @@
+package dev.multipaxos.transport.netty.client;
+
+import dev.multipaxos.Bookmark;
+import dev.multipaxos.Codec;
+import dev.multipaxos.Freshness;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.Watch;
+import dev.multipaxos.bytes.Bytes;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates and encodes an application's calls to one group, and submits them to the client's thread. Thread-safe.
+ *
+ * @param group the group's name; empty for a standalone cluster
+ */
+public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> commands, Codec<R> answers) {
+
+    public CompletableFuture<R> propose(C command, @Nullable Bookmark seen, Duration deadline) {
+        return call(ClientCall.Request.command(seen), command, deadline);
+    }
+
+    /** Runs a query. If {@code nearest} is true, even a plain local read goes to the nearest replica. */
+    public CompletableFuture<R> read(Freshness freshness, boolean nearest, C query, Duration deadline) {
+        return call(ClientCall.Request.read(freshness, nearest, 0), query, deadline);
+    }
+
+    public Watch watch(C query, Consumer<? super R> listener) {
+        Objects.requireNonNull(listener, "listener");
+        Bytes payload = encode(query);
+        ClientWatch.Asker<R> asker = new ClientWatch.Asker<>() {
+            @Override
+            public ClientCall<R> make(ClientCall.Request request) {
+                return admit(request, payload, ClientSettings.DEADLINE_MAX);
+            }
+
+            @Override
+            public void send(ClientCall<R> call) {
+                thread.submit(call);
+            }
+        };
+        ClientWatch<R> watch = new ClientWatch<>(asker, listener, thread.callbacks());
+        thread.register(watch);
+        watch.ask();
+        return watch;
+    }
+
+    private CompletableFuture<R> call(ClientCall.Request request, C command, Duration deadline) {
+        if (deadline.isNegative() || deadline.isZero()) {
+            throw new IllegalArgumentException("the deadline " + deadline + " must be positive");
+        }
+        Bytes payload = encode(command);
+        ClientCall<R> call;
+        try {
+            call = admit(request, payload, deadline);
+        } catch (PaxosException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        thread.submit(call);
+        return call;
+    }
+
+    private ClientCall<R> admit(ClientCall.Request request, Bytes payload, Duration deadline) {
+        thread.reserve(payload.length());
+        return new ClientCall<>(
+                group, request, payload, thread.deadlineNanos(deadline), answers, thread.budget(), thread.callbacks());
+    }
+
+    private Bytes encode(C command) {
+        Bytes payload = commands.encode(command);
+        ClientSettings settings = thread.settings();
+        if (payload.length() > settings.valueBytesMax()) {
+            throw new IllegalArgumentException("the command or query has " + payload.length()
+                    + " bytes; this client sends at most " + settings.valueBytesMax() + " (" + settings.builder()
+                    + ".valueBytes)");
+        }
+        return payload;
+    }
+}

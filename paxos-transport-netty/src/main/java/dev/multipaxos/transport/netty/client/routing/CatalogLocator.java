@@ -1,0 +1,389 @@
+package dev.multipaxos.transport.netty.client.routing;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.transport.netty.client.ClientCall;
+import dev.multipaxos.transport.netty.client.Connector;
+import dev.multipaxos.transport.netty.client.GroupClient;
+import dev.multipaxos.transport.netty.client.Locator;
+import dev.multipaxos.transport.netty.client.Route;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.client.ClientMessage;
+import dev.multipaxos.wire.client.ClientMessage.Presence;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+
+/**
+ * Finds the hosts of the group with a given name through the catalog, and is the route to that group's leader. When the
+ * leader is unknown, the client sends a locate request to one host after another. Frames address the group by its id,
+ * not its name, and the client drops the session when the id changes. A request to one group therefore never reaches a
+ * later group of the same name. Owned by one event loop.
+ */
+final class CatalogLocator implements Locator, Route {
+    private static final long PAUSE_NANOS_MIN = 10_000_000;
+    private static final long PAUSE_NANOS_MAX = 320_000_000;
+
+    /**
+     * Every n-th locate request goes to a random host, where n is this constant. The group's last known hosts may be
+     * cut off by a partition, and their information may be out of date.
+     */
+    private static final int ANY_HOST_EVERY = 5;
+
+    private final String name;
+    private final HostCluster cluster;
+    private final Connector connector;
+    private final NearestHostRoute nearest;
+    private final GroupClient calls;
+
+    /** The hosts on which the group has state for this client. */
+    private final Set<Integer> called = new HashSet<>();
+
+    private final Set<Integer> stopped = new TreeSet<>();
+    private List<Integer> hosts = List.of();
+    private boolean tracksSessions;
+
+    // The group id, the host that receives calls, the id of the pending locate request, and the host that was tried
+    // last. Each is 0 if there is none.
+    private int id;
+    private int host;
+    private long locateRequest;
+    private int tried;
+
+    /** Covers the calls that preceded the locate request. The response may be outdated for later calls. */
+    private long locateMark;
+
+    // Counted since the last successful response: the backoff pauses, and the hosts that were abandoned after a
+    // timeout.
+    private int failures;
+    private int timeouts;
+
+    private String lastError = "none";
+    private long notBeforeNanos;
+
+    CatalogLocator(String name, HostCluster cluster, Connector connector) {
+        this.name = name;
+        this.cluster = cluster;
+        this.connector = connector;
+        this.notBeforeNanos = connector.nanoTime();
+        this.nearest = new NearestHostRoute(this, cluster, connector);
+        this.calls = new GroupClient(this, connector);
+    }
+
+    String name() {
+        return name;
+    }
+
+    GroupClient calls() {
+        return calls;
+    }
+
+    @Override
+    public Route leader() {
+        return this;
+    }
+
+    @Override
+    public Route nearest() {
+        return nearest;
+    }
+
+    @Override
+    public boolean findNearest(long now) {
+        return nearest.find(now);
+    }
+
+    @Override
+    public boolean findLeader(long now) {
+        if (isLocating() || now - notBeforeNanos < 0) {
+            return false;
+        }
+        if (host == 0 && !cluster.connected().isEmpty()) {
+            tried = nextHost();
+            long request = cluster.beginLocate(this);
+            locateRequest = request;
+            locateMark = calls.mark();
+            calls.restartWait();
+            if (!cluster.offer(tried, new ClientMessage.Locate(request, name))) {
+                endLocate();
+            }
+        }
+        return host != 0;
+    }
+
+    /**
+     * Selects the host for a locate request. A host that has just refused a call is asked first, so that its refusals
+     * of other calls arrive before the locate response. If that response then fails those calls, the client knows that
+     * they were not accepted.
+     */
+    private int nextHost() {
+        if (failures == 1 && timeouts == 0 && called.contains(tried)) {
+            return tried;
+        }
+        List<Integer> all = List.copyOf(cluster.connected());
+        if (tried == 0 || (failures + 1) % ANY_HOST_EVERY == 0) {
+            return all.get(ThreadLocalRandom.current().nextInt(all.size()));
+        }
+        List<Integer> own = all.stream().filter(hosts::contains).toList();
+        List<Integer> among = own.isEmpty() ? all : own;
+        return among.get((among.indexOf(tried) + 1) % among.size());
+    }
+
+    private void endLocate() {
+        cluster.endLocate(locateRequest);
+        locateRequest = 0;
+    }
+
+    @Override
+    public boolean isLocating() {
+        return locateRequest != 0;
+    }
+
+    @Override
+    public boolean isBusy() {
+        return nearest.isRacing();
+    }
+
+    // ---- responses
+
+    void onLocated(int from, ClientMessage.Located answer) {
+        if (answer.id() != locateRequest) {
+            onRaced(from, answer);
+            return;
+        }
+        endLocate();
+        calls.restartWait();
+        if (answer.group() == 0) {
+            switchToGroup(0);
+            failAsked(call -> new PaxosException.NotHere(
+                    call.watchedGroup() != 0 ? this + " was removed" : "there is no " + this + ": create it first",
+                    List.of()));
+            return;
+        } else if (answer.group() < id) {
+            tryAnotherHost("host " + from + " knows only an earlier group of that name");
+            return;
+        } else if (answer.group() > id) {
+            switchToGroup(answer.group());
+        }
+        hosts = answer.hosts();
+        stopped.remove(from);
+        if (answer.presence() == Presence.RUNS) {
+            tracksSessions = answer.mindsSessions();
+            host = cluster.connected().contains(answer.leader()) ? answer.leader() : from;
+            tried = host;
+        } else if (answer.presence() == Presence.STOPPED) {
+            onStopped(from);
+        } else {
+            tryAnotherHost("the group is on hosts " + hosts + ", of which "
+                    + hosts.stream().filter(cluster.connected()::contains).toList()
+                    + " are reachable; the group does not run on host " + from);
+        }
+    }
+
+    private void onRaced(int from, ClientMessage.Located answer) {
+        if (answer.presence() != Presence.RUNS || answer.group() < id) {
+            nearest.onAbsent(from, answer.hosts());
+            return;
+        } else if (answer.group() > id) {
+            switchToGroup(answer.group());
+            host = 0;
+        }
+        nearest.onWon(from, answer.hosts());
+    }
+
+    private void onStopped(int on) {
+        stopped.add(on);
+        stopped.retainAll(hosts);
+        if (2 * stopped.size() < hosts.size()) {
+            tryAnotherHost("the group has stopped on host " + on);
+            return;
+        }
+        String why = this + " has stopped on hosts " + stopped + " of " + hosts + "; see their logs for the reason";
+        failAsked(call -> new PaxosException.NodeStopped(why, null, call.mayTakeEffect()));
+    }
+
+    private void failAsked(Function<ClientCall<?>, PaxosException> why) {
+        calls.failUpTo(locateMark, why);
+        progress();
+    }
+
+    /** Switches to the group that now has the name, or to no group if the id is 0. */
+    private void switchToGroup(int group) {
+        calls.abandonSession();
+        stopped.clear();
+        cluster.changeId(this, id, group);
+        id = group;
+    }
+
+    /** Handles a host's message. A host's response to a call remains valid even if calls now go to another host. */
+    void onMessage(int from, ClientMessage message) {
+        if (message instanceof ClientMessage.NotLeader notLeader) {
+            nearest.onNotLeader(from, notLeader.id());
+            onNotLeader(from, notLeader);
+        } else if (!(message instanceof ClientMessage.QueryResult result)
+                // Responses from the nearest host must not mask an unresponsive leader.
+                || (!nearest.onResult(from, result)
+                        && (from == host || calls.queries().inFlight(result.id()) != null))) {
+            calls.onResponse(message);
+        }
+    }
+
+    private void onNotLeader(int from, ClientMessage.NotLeader notLeader) {
+        if (notLeader.id() != 0) {
+            calls.onRefused(notLeader);
+        } else if (from == host || host == 0) {
+            calls.onLost();
+        }
+        if (from != host) {
+            return;
+        }
+        int leader = Placement.hostOf(notLeader.leader());
+        if (leader == 0 || leader == from) {
+            tryAnotherHost("host " + from + " knows no leader");
+        } else if (!cluster.connected().contains(leader)) {
+            tryAnotherHost("host " + leader + " is the leader, but is unreachable: " + cluster.lastError(leader));
+        } else {
+            tryAnotherHost("host " + from + " reports that host " + leader + " is the leader");
+            if ((failures + 1) % ANY_HOST_EVERY != 0) { // Two hosts may each report the other as the leader.
+                host = leader;
+                tried = leader;
+            }
+        }
+    }
+
+    void onDisconnected(int from) {
+        nearest.onDisconnected(from);
+        if (called.remove(from) && (host == from || host == 0)) {
+            calls.onDisconnected();
+        }
+        if (tried == from) {
+            tryAnotherHost("the connection to host " + from + " was lost");
+        }
+    }
+
+    // ---- the route to the leader
+
+    @Override
+    public boolean isConnected() {
+        return host != 0;
+    }
+
+    @Override
+    public int hostedGroup() {
+        return id;
+    }
+
+    @Override
+    public boolean offer(ClientMessage message) {
+        return offer(host, message);
+    }
+
+    /** Queues a frame for the group on a host, and returns false if that fails. */
+    boolean offer(int to, ClientMessage message) {
+        called.add(to);
+        return cluster.offer(to, id, message);
+    }
+
+    @Override
+    public void progress() {
+        failures = 0;
+        timeouts = 0;
+        stopped.clear();
+    }
+
+    @Override
+    public void pause() {
+        long now = connector.nanoTime();
+        if (now - notBeforeNanos >= 0) { // All refusals that arrive during the same pause count as a single failure.
+            long nanos = failures == 0 ? 0 : Backoff.delay(PAUSE_NANOS_MIN, PAUSE_NANOS_MAX, failures - 1);
+            notBeforeNanos = now + Backoff.jitter(nanos);
+            failures++;
+        }
+    }
+
+    @Override
+    public void leave(String why) {
+        calls.onLost();
+        tryAnotherHost("host " + tried + ": " + why);
+    }
+
+    @Override
+    public String lastError() {
+        return this + ": " + (cluster.connected().isEmpty() ? cluster.lastError(0) : lastError);
+    }
+
+    void recordError(String what) {
+        lastError = what;
+    }
+
+    private void tryAnotherHost(String why) {
+        lastError = why;
+        host = 0;
+        calls.restartWait();
+        endLocate();
+        pause();
+    }
+
+    // ---- timeouts
+
+    @Override
+    public void onTime(long now) {
+        nearest.onTime(now);
+        if (calls.queries().hasTimedOut(now, 2 * connector.retryNanos())) {
+            calls.queries().onLost();
+        }
+    }
+
+    @Override
+    public void onLeaderTimeout(long silentNanos) {
+        timeouts++;
+        leave(
+                host != 0
+                        ? "it does not respond"
+                        : "it has not reported the group's location; to look up a name that it does not"
+                                + " know, it needs a majority of the hosts");
+    }
+
+    @Override
+    public int timeouts() {
+        return timeouts;
+    }
+
+    // ---- the session
+
+    @Override
+    public boolean keepsSession() {
+        return tracksSessions;
+    }
+
+    /** Notifies the hosts, because they would otherwise keep the state for routing this session's responses forever. */
+    @Override
+    public void onSessionAbandoned() {
+        called.forEach(on -> cluster.offer(on, new ClientMessage.Routed(id, Bytes.EMPTY)));
+        called.clear();
+        nearest.forgetHost();
+    }
+
+    /**
+     * Releases this object if it has been idle long enough, and returns whether it did. A released object must receive
+     * no further calls.
+     */
+    boolean endIfIdle(long now) {
+        boolean isIdle = !calls.isBusy() && calls.silentNanos(now) > connector.idleNanos() && nearest.isIdle(now);
+        if (!isIdle || (tracksSessions && calls.commands().hasSession())) {
+            return false;
+        }
+        endLocate();
+        switchToGroup(0);
+        return true;
+    }
+
+    @Override
+    public String toString() {
+        return "group \"" + name + "\"";
+    }
+}
