@@ -2,7 +2,9 @@ package dev.multipaxos;
 
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +12,8 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A handle for making requests to one group of a {@link PaxosHost}. The handle refers to the group by name, so the
@@ -25,7 +29,9 @@ import org.jspecify.annotations.Nullable;
  * @param <C> the type of commands
  * @param <R> the type of results
  */
-public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
+public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements LocalGroup<C, R> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PaxosGroup.class);
 
     private final HostCalls host;
     private final GroupType<S, C, R> type;
@@ -45,38 +51,48 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
         return name;
     }
 
-    /**
-     * Proposes a command to the group, with the default timeout {@link Timing#callDeadline}.
-     *
-     * @param command the command
-     * @return a future as described for {@link PaxosNode#propose(Object, Duration)}
-     */
-    public CompletableFuture<R> propose(C command) {
-        return propose(command, callDeadline);
+    @Override
+    public Duration defaultDeadline() {
+        return callDeadline;
     }
 
-    /**
-     * Proposes a command to the group.
-     *
-     * @param command the command, which must not be modified until the request completes
-     * @param deadline the request timeout
-     * @return a future as described for {@link PaxosNode#propose(Object, Duration)}
-     */
+    @Override
     public CompletableFuture<R> propose(C command, Duration deadline) {
         return call(deadline, (open, left) -> open.node().propose(command, left));
     }
 
-    /**
-     * Proposes a command to the group and records the command's slot in a bookmark. The request uses the default
-     * timeout, {@link Timing#callDeadline}.
-     *
-     * @param command the command
-     * @param seen the bookmark, which is advanced to the command's slot; each group needs its own bookmark
-     * @return a future as described for {@link PaxosNode#propose(Object, Duration)}
-     */
-    public CompletableFuture<R> propose(C command, Bookmark seen) {
+    @Override
+    public CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline) {
         Objects.requireNonNull(seen, "bookmark");
-        return call(callDeadline, (open, left) -> open.node().propose(command, left, seen));
+        return call(
+                deadline,
+                (open, left) -> open.node()
+                        .propose(command, left, seen.inGroup(open.node().groupId())));
+    }
+
+    @Override
+    public <M> StateReader<M> reader(Class<M> machineType) {
+        StateReader.Source source = new StateReader.Source() {
+            @Override
+            public <T> CompletableFuture<T> read(
+                    Freshness freshness,
+                    BiFunction<StateMachine<?, ?>, StateMachine.Context, T> query,
+                    Duration deadline) {
+                return readAt(freshness, query, deadline);
+            }
+
+            @Override
+            public void begin(LocalWatch<StateMachine<?, ?>, ?> watch) {
+                CompletableFuture<Watch> unused = start(watch).whenComplete((started, failure) -> {
+                    if (failure != null) {
+                        LOG.warn("a watch of group \"{}\" could not start: {}", name, failure.getMessage());
+                        watch.fail(failure);
+                    }
+                });
+            }
+        };
+        HostedGroup.Open<S, C, R> open = running();
+        return new StateReader<>(source, callDeadline, machineType, open == null ? null : open.machine());
     }
 
     /**
@@ -89,7 +105,33 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
      * @return a future as described for {@link StateReader#read(Consistency, Function, Duration)}
      */
     public <T> CompletableFuture<T> read(Consistency consistency, Function<? super S, ? extends T> query) {
-        return read(Freshness.of(consistency), query, callDeadline);
+        return read(consistency, query, callDeadline);
+    }
+
+    /**
+     * Reads the state machine.
+     *
+     * @param consistency the consistency level, as in {@link #read(Consistency, Function)}
+     * @param query reads the state machine, under the rules of {@link StateReader}
+     * @param deadline the request timeout
+     * @param <T> the type of the result
+     * @return a future as described for {@link StateReader#read(Consistency, Function, Duration)}
+     */
+    public <T> CompletableFuture<T> read(
+            Consistency consistency, Function<? super S, ? extends T> query, Duration deadline) {
+        return read(Freshness.of(consistency), query, deadline);
+    }
+
+    /**
+     * Reads the state machine, with the default timeout {@link Timing#callDeadline}.
+     *
+     * @param freshness the freshness requirement
+     * @param query reads the state machine, under the rules of {@link StateReader}
+     * @param <T> the type of the result
+     * @return a future as described for {@link StateReader#read(Consistency, Function, Duration)}
+     */
+    public <T> CompletableFuture<T> read(Freshness freshness, Function<? super S, ? extends T> query) {
+        return read(freshness, query, callDeadline);
     }
 
     /**
@@ -104,12 +146,36 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     public <T> CompletableFuture<T> read(
             Freshness freshness, Function<? super S, ? extends T> query, Duration deadline) {
         Objects.requireNonNull(query, "query");
-        return call(deadline, (open, left) -> open.node().read(freshness, at -> query.apply(open.machine()), left));
+        return readAt(freshness, (machine, at) -> query.apply(machine), deadline);
     }
 
     /**
-     * Notifies a listener whenever the result of a query changes, like {@link StateReader#watch}. Notifications end
-     * when the group stops or leaves this host.
+     * Reads state that depends on the log time, like {@link StateReader#readAt}.
+     *
+     * @param freshness the freshness requirement
+     * @param query receives the state machine and a context, which contains the last applied slot and the log time
+     * @param <T> the type of the result
+     * @return a future as described for {@link StateReader#read(Consistency, Function, Duration)}
+     */
+    public <T> CompletableFuture<T> readAt(
+            Freshness freshness, BiFunction<? super S, ? super StateMachine.Context, ? extends T> query) {
+        return readAt(freshness, Objects.requireNonNull(query, "query"), callDeadline);
+    }
+
+    private <T> CompletableFuture<T> readAt(
+            Freshness freshness,
+            BiFunction<? super S, ? super StateMachine.Context, ? extends T> query,
+            Duration deadline) {
+        Objects.requireNonNull(freshness, "freshness");
+        return call(
+                deadline,
+                (open, left) -> open.node()
+                        .read(freshness.inGroup(open.node().groupId()), at -> query.apply(open.machine(), at), left));
+    }
+
+    /**
+     * Notifies a listener whenever the result of a query changes, like {@link StateReader#watch}. The watch
+     * {@linkplain Watch#ended ends} when the group stops, is removed or leaves this host.
      *
      * @param query reads the state machine
      * @param listener receives the results
@@ -117,21 +183,46 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
      * @return a future that completes with the watch once the group is running on this host
      */
     public <T> CompletableFuture<Watch> watch(Function<? super S, ? extends T> query, Consumer<? super T> listener) {
-        Objects.requireNonNull(query, "query");
-        Objects.requireNonNull(listener, "listener");
-        return call(
-                callDeadline,
-                (open, left) -> CompletableFuture.completedFuture(
-                        open.node().<T>watch(() -> query.apply(open.machine()), listener)));
+        return start(new LocalWatch<S, T>(query, listener));
     }
 
-    /**
-     * Takes a snapshot on this host now. The host also takes snapshots automatically as its journal grows.
-     *
-     * @return a future as described for {@link PaxosNode#snapshot}
-     */
+    private CompletableFuture<Watch> start(LocalWatch<? super S, ?> watch) {
+        return call(
+                callDeadline,
+                (open, left) -> CompletableFuture.completedFuture(watch.begin(open.node(), open.machine())));
+    }
+
+    @Override
     public CompletableFuture<Long> snapshot() {
         return call(callDeadline, (open, left) -> open.node().snapshot());
+    }
+
+    @Override
+    public CompletableFuture<List<LogSlot>> lastSlots(int count) {
+        return call(callDeadline, (open, left) -> open.node().lastSlots(count));
+    }
+
+    @Override
+    public CompletableFuture<Integer> transferLeadership() {
+        return call(
+                callDeadline,
+                (open, left) -> open.node().transferLeadership(0, left).thenApply(Placement::hostOf));
+    }
+
+    @Override
+    public CompletableFuture<Integer> transferLeadership(int to) {
+        if (to <= 0) {
+            throw new IllegalArgumentException("host " + to + " must be positive");
+        }
+        return call(callDeadline, (open, left) -> {
+            HostedGroup<S, C, R> group = host.find(type, name);
+            Placement target = group == null ? null : group.entry().on(to);
+            return target == null
+                    ? CompletableFuture.failedFuture(
+                            new PaxosException.Unavailable("leadership was not transferred: host " + to
+                                    + " is not a member of group \"" + name + "\""))
+                    : open.node().transferLeadership(target.member(), left).thenApply(Placement::hostOf);
+        });
     }
 
     /**
@@ -201,13 +292,17 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
 
     private <T> CompletableFuture<T> call(
             Duration deadline, BiFunction<HostedGroup.Open<S, C, R>, Duration, CompletableFuture<T>> call) {
+        HostedGroup.Open<S, C, R> open = running();
+        return open == null ? host.whenOpen(type, name, deadline, call) : call.apply(open, deadline);
+    }
+
+    private HostedGroup.@Nullable Open<S, C, R> running() {
         HostedGroup<S, C, R> group = found;
         if (group == null || group.running() == null) {
             group = host.find(type, name);
             found = group;
         }
-        HostedGroup.Open<S, C, R> open = group == null ? null : group.running();
-        return open == null ? host.whenOpen(type, name, deadline, call) : call.apply(open, deadline);
+        return group == null ? null : group.running();
     }
 
     @Override

@@ -14,8 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param <C> the type of commands
  * @param <R> the type of results
  */
-public final class PaxosNode<C, R> implements AutoCloseable {
+public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
 
     private final NodeRuntime<C, R> runtime;
     private final GroupRuntime<C, R> member;
@@ -88,14 +87,9 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         return new Builder<>(new WitnessStateMachine(), WitnessStateMachine.CODEC, WitnessStateMachine.CODEC);
     }
 
-    /**
-     * Proposes a command with the default timeout, {@link Timing#callDeadline}.
-     *
-     * @param command the command
-     * @return the result, once this node has applied the command; see {@link #propose(Object, Duration)}
-     */
-    public CompletableFuture<R> propose(C command) {
-        return propose(command, callDeadline);
+    @Override
+    public Duration defaultDeadline() {
+        return callDeadline;
     }
 
     /**
@@ -111,49 +105,33 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      * @throws IllegalArgumentException if the encoded command is larger than {@link Limits#valueBytes}, or the deadline
      *     is not positive
      */
+    @Override
     public CompletableFuture<R> propose(C command, Duration deadline) {
         return member.propose(command, deadline);
     }
 
-    /**
-     * Proposes a command with the default timeout, {@link Timing#callDeadline}, and records its slot in a bookmark.
-     *
-     * @param command the command
-     * @param seen advances to the command's slot before the future completes, so that reads {@linkplain Freshness#after
-     *     after} it see the command
-     * @return the result; see {@link #propose(Object, Duration)}
-     */
-    public CompletableFuture<R> propose(C command, Bookmark seen) {
-        return propose(command, seen, callDeadline);
-    }
-
-    /**
-     * Proposes a command and records its slot in a bookmark.
-     *
-     * @param command the command
-     * @param seen advances to the command's slot before the future completes, so that reads {@linkplain Freshness#after
-     *     after} it see the command
-     * @param deadline the timeout of the call
-     * @return the result; see {@link #propose(Object, Duration)}
-     */
+    @Override
     public CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline) {
         return member.propose(command, deadline, Objects.requireNonNull(seen, "bookmark"));
     }
 
-    /**
-     * Returns a typed reader of the state machine. An example is {@code
-     * node.reader(Counter.class).read(Consistency.LINEARIZABLE, counter -> counter.value())}. The reader can be reused
-     * until the node stops.
-     *
-     * @param type the class of the state machine, or a supertype. The state machine may be wrapped in any number of
-     *     {@link StateMachineWrapper}s
-     * @param <S> the type of the state machine
-     * @return the reader
-     * @throws IllegalArgumentException if the node's state machine is not of this type; the message states the actual
-     *     class and the requested class
-     */
+    @Override
     public <S> StateReader<S> reader(Class<S> type) {
-        return new StateReader<>(this, stateMachine, Objects.requireNonNull(type, "type"));
+        StateReader.Source source = new StateReader.Source() {
+            @Override
+            public <T> CompletableFuture<T> read(
+                    Freshness freshness,
+                    BiFunction<StateMachine<?, ?>, StateMachine.Context, T> query,
+                    Duration deadline) {
+                return member.read(freshness, at -> query.apply(stateMachine, at), deadline);
+            }
+
+            @Override
+            public void begin(LocalWatch<StateMachine<?, ?>, ?> watch) {
+                watch.begin(member, stateMachine);
+            }
+        };
+        return new StateReader<>(source, callDeadline, type, stateMachine);
     }
 
     /**
@@ -217,27 +195,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         return member.read(freshness, at -> query.get(), deadline);
     }
 
-    /** Implements {@link StateReader#watch}. */
-    <T> Watch watch(Supplier<T> query, Consumer<? super T> listener) {
-        return member.watch(query, listener);
-    }
-
-    /** Implements {@link StateReader#readAt} with the default timeout. */
-    <T> CompletableFuture<T> readAt(Freshness freshness, Function<StateMachine.Context, T> query) {
-        return member.read(freshness, query, callDeadline);
-    }
-
-    /**
-     * Takes a snapshot of this node's state machine, and deletes the part of the journal that {@link Retention} does
-     * not keep. The node also takes snapshots automatically as its journal grows; use this method before maintenance.
-     * If a snapshot is already in progress, the call causes a second snapshot only if a slot has been applied since the
-     * first snapshot began.
-     *
-     * @return a future that completes once the snapshot is durable. Its value is the last slot in the snapshot, or 0 if
-     *     no slot has been applied. The future fails immediately with {@link PaxosException.Overloaded}, or later with
-     *     {@link PaxosException.NodeStopped} or {@link PaxosException.SnapshotFailed}. A failed snapshot changes
-     *     nothing
-     */
+    @Override
     public CompletableFuture<Long> snapshot() {
         return member.snapshot();
     }
@@ -283,30 +241,12 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         return Members.by(member::changeMembers);
     }
 
-    /**
-     * Transfers leadership to the most up-to-date member. The call uses the default timeout, {@link
-     * Timing#callDeadline}.
-     *
-     * @return a future that completes with the new leader's id once this node learns of that leader; see {@link
-     *     #transferLeadership(int)}
-     */
+    @Override
     public CompletableFuture<Integer> transferLeadership() {
         return member.transferLeadership(0, callDeadline);
     }
 
-    /**
-     * Transfers leadership to a given member, for example before the current leader is stopped. Any member accepts this
-     * call. No request fails during the transfer: commands and linearizable reads wait a few milliseconds for the new
-     * leader. If the transfer does not finish within the election timeout, {@link Timing#electionTimeout}, the current
-     * leader remains the leader.
-     *
-     * @param node the id of the new leader; the call has no effect if that member already leads
-     * @return a future that completes with the new leader's id once this node learns of that leader. The id differs
-     *     from {@code node} if the requested member failed during the transfer. The future fails immediately with
-     *     {@link PaxosException.Overloaded}, or later with {@link PaxosException.NodeStopped} or {@link
-     *     PaxosException.Unavailable}. The message of {@code Unavailable} states why the transfer failed
-     * @throws IllegalArgumentException if the id is not positive
-     */
+    @Override
     public CompletableFuture<Integer> transferLeadership(int node) {
         if (node <= 0) {
             throw new IllegalArgumentException("node " + node + " must be positive");
@@ -332,16 +272,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         member.remove(Objects.requireNonNull(meter, "meter"));
     }
 
-    /**
-     * Returns the last slots of this node's log, for diagnostic pages and tests. Each call occupies the protocol thread
-     * for a few microseconds.
-     *
-     * @param count the maximum number of slots, from 1 to 128
-     * @return the last slots that the node knows of, in ascending order. The future fails immediately with {@link
-     *     PaxosException.Overloaded}, or later with {@link PaxosException.Unavailable} or {@link
-     *     PaxosException.NodeStopped}
-     * @throws IllegalArgumentException if the count is out of range
-     */
+    @Override
     public CompletableFuture<List<LogSlot>> lastSlots(int count) {
         return member.lastSlots(count);
     }

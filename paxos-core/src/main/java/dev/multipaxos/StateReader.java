@@ -9,7 +9,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a node's state by passing the state machine to a query function. Obtain a reader from {@link PaxosNode#reader}.
+ * Reads a replica's state by passing the state machine to a query function. Obtain a reader from {@link LocalGroup#reader}.
  * The application then needs no reference to the state machine, and cannot accidentally read the state while a command
  * is modifying it.
  *
@@ -21,15 +21,27 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the type of the state machine
  */
 public final class StateReader<S> {
-    private final PaxosNode<?, ?> node;
-    private final StateMachine<?, ?> outermost;
+
+    /** The replica that a reader reads. Queries receive the outermost state machine. */
+    interface Source {
+        <T> CompletableFuture<T> read(
+                Freshness freshness, BiFunction<StateMachine<?, ?>, StateMachine.Context, T> query, Duration deadline);
+
+        void begin(LocalWatch<StateMachine<?, ?>, ?> watch);
+    }
+
+    private final Source source;
+    private final Duration callDeadline;
     private final Class<S> type;
 
-    StateReader(PaxosNode<?, ?> node, StateMachine<?, ?> outermost, Class<S> type) {
-        this.node = node;
-        this.outermost = outermost;
-        this.type = type;
-        state(); // This call fails fast if the type is wrong.
+    /** Creates a reader. If the state machine is already known, its type is checked at once. */
+    StateReader(Source source, Duration callDeadline, Class<S> type, @Nullable StateMachine<?, ?> outermost) {
+        this.source = source;
+        this.callDeadline = callDeadline;
+        this.type = Objects.requireNonNull(type, "type");
+        if (outermost != null) {
+            state(outermost);
+        }
     }
 
     /**
@@ -41,8 +53,7 @@ public final class StateReader<S> {
      * @return a future as described for {@link #read(Consistency, Function, Duration)}
      */
     public <T> CompletableFuture<T> read(Consistency consistency, Function<? super S, ? extends T> query) {
-        Objects.requireNonNull(query, "query");
-        return node.read(consistency, () -> query.apply(state()));
+        return read(consistency, query, callDeadline);
     }
 
     /**
@@ -60,8 +71,7 @@ public final class StateReader<S> {
      */
     public <T> CompletableFuture<T> read(
             Consistency consistency, Function<? super S, ? extends T> query, Duration deadline) {
-        Objects.requireNonNull(query, "query");
-        return node.read(consistency, () -> query.apply(state()), deadline);
+        return read(Freshness.of(consistency), query, deadline);
     }
 
     /**
@@ -73,8 +83,7 @@ public final class StateReader<S> {
      * @return a future as described for {@link #read(Consistency, Function, Duration)}
      */
     public <T> CompletableFuture<T> read(Freshness freshness, Function<? super S, ? extends T> query) {
-        Objects.requireNonNull(query, "query");
-        return node.read(freshness, () -> query.apply(state()));
+        return read(freshness, query, callDeadline);
     }
 
     /**
@@ -91,7 +100,7 @@ public final class StateReader<S> {
     public <T> CompletableFuture<T> read(
             Freshness freshness, Function<? super S, ? extends T> query, Duration deadline) {
         Objects.requireNonNull(query, "query");
-        return node.read(freshness, () -> query.apply(state()), deadline);
+        return source.read(freshness, (machine, at) -> query.apply(state(machine)), deadline);
     }
 
     /**
@@ -107,7 +116,7 @@ public final class StateReader<S> {
     public <T> CompletableFuture<T> readAt(
             Freshness freshness, BiFunction<? super S, ? super StateMachine.Context, ? extends T> query) {
         Objects.requireNonNull(query, "query");
-        return node.readAt(freshness, at -> query.apply(state(), at));
+        return source.read(freshness, (machine, at) -> query.apply(state(machine), at), callDeadline);
     }
 
     /**
@@ -116,7 +125,7 @@ public final class StateReader<S> {
      * skipped. The query is re-evaluated after every command or every few commands, so it must be fast.
      *
      * <p>The query and the listener both run on the apply thread. If either throws, the watch ends and the error is
-     * logged. Notifications end when the node stops.
+     * logged. The watch also {@linkplain Watch#ended ends} when the replica stops, is removed or leaves its host.
      *
      * @param query computes the result from the state machine. Results are compared with {@code equals}, so they must
      *     not share data that later commands modify
@@ -126,12 +135,13 @@ public final class StateReader<S> {
      */
     public <T> Watch watch(Function<? super S, ? extends T> query, Consumer<? super T> listener) {
         Objects.requireNonNull(query, "query");
-        Objects.requireNonNull(listener, "listener");
-        return node.<T>watch(() -> query.apply(state()), listener);
+        LocalWatch<StateMachine<?, ?>, T> watch = new LocalWatch<>(machine -> query.apply(state(machine)), listener);
+        source.begin(watch);
+        return watch;
     }
 
     /** Looks up the state machine on every call, because a wrapper may replace its delegate. */
-    private S state() {
+    private S state(StateMachine<?, ?> outermost) {
         StringBuilder found = new StringBuilder();
         for (StateMachine<?, ?> machine = outermost; machine != null; machine = unwrap(machine)) {
             if (type.isInstance(machine)) {

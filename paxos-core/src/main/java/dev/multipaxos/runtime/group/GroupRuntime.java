@@ -39,6 +39,7 @@ import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -72,6 +73,7 @@ public final class GroupRuntime<C, R> {
     private final RequestBudget requestBudget;
     private final AtomicLong changes = new AtomicLong(); // the number of membership changes requested so far
     private final AtomicReference<@Nullable StopReason> ending = new AtomicReference<>();
+    private @Nullable Set<Consumer<PaxosException>> stopListeners; // guarded by this; allocated on first use
 
     GroupRuntime(
             GroupConfig<C, R> settings,
@@ -171,6 +173,37 @@ public final class GroupRuntime<C, R> {
         WatchCall<T> watch = new WatchCall<>(query, listener, assembly.mailbox());
         watch.begin();
         return watch;
+    }
+
+    /**
+     * Registers a listener that is notified on a callback thread when this member stops, or at once if it has stopped.
+     *
+     * @return the action that unregisters the listener
+     */
+    public Runnable whenStopped(Consumer<PaxosException> listener) {
+        synchronized (this) {
+            stopListeners = stopListeners == null ? new LinkedHashSet<>() : stopListeners;
+            stopListeners.add(listener);
+        }
+        notifyIfStopped();
+        return () -> {
+            synchronized (this) {
+                Objects.requireNonNull(stopListeners).remove(listener);
+            }
+        };
+    }
+
+    private void notifyIfStopped() {
+        StopReason why = ending.get();
+        List<Consumer<PaxosException>> listeners;
+        synchronized (this) {
+            if (why == null || stopListeners == null) {
+                return;
+            }
+            listeners = List.copyOf(stopListeners);
+            stopListeners.clear();
+        }
+        listeners.forEach(listener -> callbacks.execute(() -> listener.accept(why.exception(false))));
     }
 
     /**
@@ -381,6 +414,7 @@ public final class GroupRuntime<C, R> {
     /** Fails all pending calls, and rejects new calls. Event loop only; no turn may follow. */
     public void failCalls() {
         assembly.loop().failAll(Objects.requireNonNull(ending.get(), "the loop ended without a stop reason"));
+        notifyIfStopped();
     }
 
     /** Stops a member that does not own its threads, storage and transport. Event loop only; no turn may follow. */
@@ -389,6 +423,10 @@ public final class GroupRuntime<C, R> {
             failCalls();
             assembly.finishJobs();
         }
+    }
+
+    public int groupId() {
+        return settings.group();
     }
 
     public NodeIdentity identity() {

@@ -104,6 +104,7 @@ final class GroupLoop {
         return proposals.isIdle()
                 && parts.reads().isIdle()
                 && batcher.isEmpty()
+                && leadership.leadershipTransfers().isIdle()
                 && !parts.snapshots().isRepairDue();
     }
 

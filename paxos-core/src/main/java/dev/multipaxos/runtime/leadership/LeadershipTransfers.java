@@ -202,6 +202,11 @@ public final class LeadershipTransfers {
                 && parts.handshake().levels(node).covers(FeatureLevels.MEMBERS);
     }
 
+    /** {@return whether no local request is pending} */
+    public boolean isIdle() {
+        return localRequests.isEmpty();
+    }
+
     public void sweep(long nowNanos) {
         for (LocalTransferRequest localTransferRequest : localRequests) {
             if (localTransferRequest.call.deadlineNanos() - nowNanos <= 0) {

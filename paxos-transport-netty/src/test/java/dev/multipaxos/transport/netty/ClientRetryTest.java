@@ -21,7 +21,6 @@ import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -43,6 +42,17 @@ class ClientRetryTest {
     private static void runUntilRequests(SteppedClient client, int count, Duration limit) {
         client.cluster.requests.clear();
         client.loop.runUntil(() -> client.cluster.requests.size() >= count, limit);
+    }
+
+    private static void runUntilQueries(SteppedClient client, int count, Duration limit) {
+        List<ModelCluster.Request> requests = client.cluster.requests;
+        requests.clear();
+        client.loop.runUntil(
+                () -> {
+                    requests.removeIf(request -> !(request.message() instanceof Query));
+                    return requests.size() >= count;
+                },
+                limit);
     }
 
     private static int lastMember(SteppedClient client) {
@@ -197,27 +207,29 @@ class ClientRetryTest {
         }
     }
 
-    @Test
-    void a_failing_watch_is_retried_every_32_seconds_and_quickly_after_a_success() {
-        try (SteppedClient client = new SteppedClient(Kind.PAXOS_CLIENT)) {
+    @ParameterizedTest
+    @EnumSource
+    void a_failing_watch_is_retried_every_32_seconds_and_quickly_after_a_success(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
             List<Object> seen = new ArrayList<>();
             client.cluster.rejection = Status.OVERLOADED;
             ClientWatch<Object> watch = client.watch(seen::add);
 
-            runUntilRequests(client, FAILURES, ofHours(3));
+            runUntilQueries(client, FAILURES, ofHours(3));
 
             assertSteady(client.cluster.times(Query.class), ofSeconds(32), ofSeconds(33));
             client.cluster.rejection = null;
             client.loop.runUntil(() -> !seen.isEmpty(), ofSeconds(33));
             client.cluster.rejection = Status.OVERLOADED;
-            runUntilRequests(client, 2, ofSeconds(2));
+            runUntilQueries(client, 2, ofSeconds(2));
             watch.close();
         }
     }
 
-    @Test
-    void a_watch_switches_away_from_a_hung_member_promptly_even_after_a_long_idle_period() {
-        try (SteppedClient client = new SteppedClient(Kind.PAXOS_CLIENT)) {
+    @ParameterizedTest
+    @EnumSource
+    void a_watch_switches_away_from_a_hung_member_promptly_even_after_a_long_idle_period(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
             List<Object> seen = new ArrayList<>();
             ClientWatch<Object> watch = client.watch(seen::add);
             runUntilRequests(client, FAILURES, ofHours(1));

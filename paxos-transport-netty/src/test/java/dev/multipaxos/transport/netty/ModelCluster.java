@@ -64,6 +64,9 @@ public final class ModelCluster {
     /** These members accept connections and answer pings, but ignore requests. */
     public final Set<Integer> hung = new HashSet<>();
 
+    /** These members respond to lookups, but refuse each query after five seconds because no majority confirms it. */
+    final Set<Integer> isolated = new HashSet<>();
+
     /** Whether proposals are chosen immediately; otherwise they wait for {@link #chooseAll}. */
     public boolean chooses = true;
 
@@ -270,6 +273,9 @@ public final class ModelCluster {
         private void onQuery(ClientMessage.Query query) {
             if (query.terms().guarantee().needsLeader() && member != leader) {
                 reply(notLeader(query.id()));
+            } else if (isolated.contains(member)) {
+                network.loop.schedule(
+                        () -> reply(new ClientMessage.NotLeader(query.id(), 0, Map.of())), 5, TimeUnit.SECONDS);
             } else if (rejection != null) {
                 reply(new ClientMessage.QueryResult(query.id(), rejection, Bytes.EMPTY));
             } else if (query.known() == Digest.of(Bytes.utf8(state))) {

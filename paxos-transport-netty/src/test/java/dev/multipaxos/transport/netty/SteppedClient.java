@@ -87,10 +87,7 @@ public final class SteppedClient implements AutoCloseable {
 
     /** Sends a read to the leader. A {@code QUORUM} read goes to the nearest member instead. */
     ClientCall<Object> read(ReadTerms.Guarantee guarantee, Duration deadline) {
-        return read(Freshness.of(Consistency.valueOf(guarantee.name())), deadline);
-    }
-
-    ClientCall<Object> read(Freshness freshness, Duration deadline) {
+        Freshness freshness = Freshness.of(Consistency.valueOf(guarantee.name()));
         return submit(call(ClientCall.Request.read(freshness, false, 0), "query", deadline));
     }
 

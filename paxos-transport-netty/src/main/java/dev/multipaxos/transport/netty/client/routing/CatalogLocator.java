@@ -8,6 +8,7 @@ import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
 import dev.multipaxos.transport.netty.client.Locator;
 import dev.multipaxos.transport.netty.client.Route;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Presence;
@@ -157,7 +158,10 @@ final class CatalogLocator implements Locator, Route {
         }
         endLocate();
         calls.restartWait();
-        if (answer.group() == 0) {
+        if (!answer.denial().isEmpty()) {
+            failAsked(call -> denied(call, PeerText.oneLine(answer.denial())));
+            return;
+        } else if (answer.group() == 0) {
             switchToGroup(0);
             failAsked(call -> new PaxosException.NotHere(
                     call.watchedGroup() != 0 ? this + " was removed" : "there is no " + this + ": create it first",
@@ -182,6 +186,16 @@ final class CatalogLocator implements Locator, Route {
                     + hosts.stream().filter(cluster.connected()::contains).toList()
                     + " are reachable; the group does not run on host " + from);
         }
+    }
+
+    private static PaxosException denied(ClientCall<?> call, String why) {
+        if (!call.isCommand()) {
+            return new PaxosException.QueryFailed(why);
+        }
+        return call.mayTakeEffect()
+                ? new PaxosException.OutcomeUnknown(
+                        "the command was sent and may be executed, but cannot be retried: " + why)
+                : new PaxosException.NotExecuted("the command was refused: " + why);
     }
 
     private void onRaced(int from, ClientMessage.Located answer) {

@@ -212,7 +212,7 @@ final class NearestHostRoute implements Route {
             giveUp();
         }
         if ((awaitsResponse && now - awaitsSinceNanos > connector.retryNanos())
-                || reads().hasTimedOut(now, 2 * connector.retryNanos())) {
+                || reads().hasTimedOut(now, (reads().hasPlainReads() ? 2 : 1) * connector.retryNanos())) {
             leave("it does not respond");
             // If the current host is merely distant, it wins again and keeps serving the read.
         } else if (reads().isHalfOver(now)) {

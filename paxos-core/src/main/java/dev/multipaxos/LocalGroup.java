@@ -1,0 +1,77 @@
+package dev.multipaxos;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Calls a group through its replica in this process. {@link PaxosNode} implements this interface for a standalone
+ * cluster, and {@link PaxosGroup} implements it for a group of a {@link PaxosHost}. In the methods of this interface,
+ * the id of a member of such a group is the id of its host.
+ *
+ * @param <C> the type of commands
+ * @param <R> the type of results
+ */
+public interface LocalGroup<C, R> extends GroupHandle<C, R> {
+
+    /**
+     * Returns a typed reader of the state machine, for reads and watches. An example is {@code
+     * group.reader(Counter.class).read(Consistency.LINEARIZABLE, counter -> counter.value())}. The reader can be
+     * reused.
+     *
+     * @param type the class of the state machine, or a supertype. The state machine may be wrapped in any number of
+     *     {@link StateMachineWrapper}s
+     * @param <S> the type of the state machine
+     * @return the reader
+     * @throws IllegalArgumentException if the state machine is not of this type; the message states both classes. If a
+     *     group is not running on this host yet, the reads fail with this exception instead
+     */
+    <S> StateReader<S> reader(Class<S> type);
+
+    /**
+     * Takes a snapshot of this replica's state machine, so that the log before the snapshot can be deleted as {@link
+     * Retention} allows. Snapshots are also taken automatically as the journal grows; use this method before
+     * maintenance. If a snapshot is already in progress, the call causes a second snapshot only if a slot has been
+     * applied since the first snapshot began.
+     *
+     * @return a future that completes once the snapshot is durable. Its value is the last slot in the snapshot, or 0 if
+     *     no slot has been applied. The future fails immediately with {@link PaxosException.Overloaded}, or later with
+     *     {@link PaxosException.NodeStopped} or {@link PaxosException.SnapshotFailed}. A failed snapshot changes
+     *     nothing
+     */
+    CompletableFuture<Long> snapshot();
+
+    /**
+     * Transfers leadership to the most up-to-date member, with the {@linkplain #defaultDeadline default timeout}.
+     *
+     * @return a future that completes with the new leader's id; see {@link #transferLeadership(int)}
+     */
+    CompletableFuture<Integer> transferLeadership();
+
+    /**
+     * Transfers leadership to a given member, for example before the current leader is stopped. Any member accepts this
+     * call. No request fails during the transfer: commands and linearizable reads wait a few milliseconds for the new
+     * leader. If the transfer does not finish within the election timeout, {@link Timing#electionTimeout}, the current
+     * leader remains the leader. A node's priority, a group's {@linkplain PaxosGroup#prefer preferred leader} or the
+     * load of the hosts may move the leadership again later.
+     *
+     * @param member the id of the new leader; the call has no effect if that member already leads
+     * @return a future that completes with the new leader's id once this replica learns of that leader. The id differs
+     *     from {@code member} if the requested member failed during the transfer. The future fails immediately with
+     *     {@link PaxosException.Overloaded}, or later with {@link PaxosException.NodeStopped} or {@link
+     *     PaxosException.Unavailable}. The message of {@code Unavailable} states why the transfer failed
+     * @throws IllegalArgumentException if the id is not positive
+     */
+    CompletableFuture<Integer> transferLeadership(int member);
+
+    /**
+     * Returns the last slots of this replica's log, for diagnostic pages and tests. Each call occupies the protocol
+     * thread for a few microseconds.
+     *
+     * @param count the maximum number of slots, from 1 to 128
+     * @return the last slots that the replica knows of, in ascending order. The future fails immediately with {@link
+     *     PaxosException.Overloaded}, or later with {@link PaxosException.Unavailable} or {@link
+     *     PaxosException.NodeStopped}
+     * @throws IllegalArgumentException if the count is out of range
+     */
+    CompletableFuture<List<LogSlot>> lastSlots(int count);
+}

@@ -1,0 +1,105 @@
+package dev.multipaxos.transport.netty;
+
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.Watch;
+import dev.multipaxos.transport.netty.SteppedClient.Kind;
+import dev.multipaxos.wire.client.ClientMessage.Locate;
+import dev.multipaxos.wire.client.ClientMessage.Query;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests a client's watches in simulated time. */
+class ClientWatchTest {
+    private final List<Object> seen = new ArrayList<>();
+
+    private Watch watchFirstResult(SteppedClient client) {
+        client.settle();
+        Watch watch = client.watch(seen::add);
+        client.loop.runFor(ofSeconds(1));
+        assertThat(seen).containsExactly("state");
+        return watch;
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void an_unchanged_watch_sends_one_query_every_five_seconds_and_nothing_else(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind);
+                Watch watch = watchFirstResult(client)) {
+            client.cluster.requests.clear();
+            client.loop.runFor(ofMinutes(1));
+
+            assertThat(client.cluster.requests)
+                    .hasSizeBetween(11, 12)
+                    .allMatch(request -> request.message() instanceof Query);
+            assertThat(watch.ended()).isNotDone();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_watch_leaves_a_member_that_is_cut_off_from_the_others(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind);
+                Watch watch = watchFirstResult(client)) {
+            List<ModelCluster.Request> requests = client.cluster.requests;
+            client.cluster.isolated.add(requests.get(requests.size() - 1).member());
+            client.cluster.state = "changed";
+            client.loop.runFor(ofSeconds(12));
+
+            assertThat(seen).containsExactly("state", "changed");
+            assertThat(watch.ended()).isNotDone();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_watch_continues_after_all_members_were_down_for_an_hour(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind);
+                Watch watch = watchFirstResult(client)) {
+            ModelCluster.MEMBERS.forEach(client.cluster::stop);
+            client.loop.runFor(ofMinutes(60));
+            client.cluster.state = "changed";
+            ModelCluster.MEMBERS.forEach(client.cluster::start);
+            client.loop.runFor(ofSeconds(3));
+
+            assertThat(seen).containsExactly("state", "changed");
+            assertThat(watch.ended()).isNotDone();
+        }
+    }
+
+    @Test
+    void a_watch_ends_instead_of_continuing_with_a_recreated_group() {
+        try (SteppedClient client = new SteppedClient(Kind.HOST_CLIENT);
+                Watch watch = watchFirstResult(client)) {
+            client.cluster.recreateGroup();
+            client.cluster.state = "empty";
+            client.loop.runFor(ofSeconds(10));
+
+            assertThat(seen).containsExactly("state");
+            assertThatThrownBy(() -> watch.ended().getNow(null))
+                    .cause()
+                    .isInstanceOf(PaxosException.NotHere.class)
+                    .hasMessageContaining("another group now has its name");
+        }
+    }
+
+    @Test
+    void a_closed_watch_leaves_no_traffic_behind() {
+        try (SteppedClient client = new SteppedClient(Kind.HOST_CLIENT)) {
+            watchFirstResult(client).close();
+            client.loop.runFor(ofSeconds(1));
+            client.cluster.requests.clear();
+            client.loop.runFor(ofMinutes(1));
+
+            assertThat(client.cluster.times(Query.class)).isEmpty();
+            assertThat(client.cluster.times(Locate.class)).isEmpty();
+        }
+    }
+}
