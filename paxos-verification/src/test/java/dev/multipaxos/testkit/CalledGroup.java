@@ -216,10 +216,6 @@ final class CalledGroup implements AutoCloseable {
         return agreed[0];
     }
 
-    boolean isRemote() {
-        return way == Way.PAXOS_CLIENT || way == Way.HOST_CLIENT;
-    }
-
     /** {@return a caller in the process of the given member, or a client whose only seed is that member} */
     Caller caller(int id) {
         String seed = addresses.get(id - 1);

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
-import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -45,8 +44,7 @@ class GroupHandleTest {
     private static final Duration BRIEF = Duration.ofMillis(100);
     private static @Nullable CalledGroup shared;
 
-    @Parameter
-    Way way;
+    private final boolean isRemote;
 
     private final CalledGroup members = requireNonNull(shared);
     private final List<Caller> callers = new ArrayList<>();
@@ -55,6 +53,10 @@ class GroupHandleTest {
     private Caller caller;
     private GroupHandle<String, Long> group;
     private long start;
+
+    GroupHandleTest(Way way) {
+        isRemote = way == Way.PAXOS_CLIENT || way == Way.HOST_CLIENT;
+    }
 
     @BeforeParameterizedClassInvocation
     static void startMembers(Way way, @TempDir Path directory) {
@@ -78,7 +80,7 @@ class GroupHandleTest {
 
     @AfterEach
     void closeClients() {
-        if (members.isRemote()) {
+        if (isRemote) {
             callers.forEach(each -> each.close().run());
         }
     }

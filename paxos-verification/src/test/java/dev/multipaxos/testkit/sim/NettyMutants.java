@@ -13,6 +13,8 @@ final class NettyMutants {
     private static final String FAULTY_NETWORK =
             "testkit.FaultyNetworkTest.each_command_is_executed_once_or_its_caller_gets_a_failure";
 
+    private static final String WATCHES = "transport.netty.ClientWatchTest.";
+
     private NettyMutants() {}
 
     static List<Mutant> all() {
@@ -50,6 +52,21 @@ final class NettyMutants {
                                 "a command that was sent once is reported as not executed when it times out",
                                 "return isCommand() && submissions > 0;",
                                 "return isCommand() && submissions > 1;")
-                        .foundBy(FAULTY_NETWORK));
+                        .foundBy(FAULTY_NETWORK),
+                netty(
+                                "client/QueryCalls",
+                                "WATCH_CONTINUES_IN_RECREATED_GROUP",
+                                "a watch delivers the results of a later group with the same name",
+                                "query.watchedGroup() < link.hostedGroup()",
+                                "query.watchedGroup() > link.hostedGroup()")
+                        .foundBy(WATCHES + "a_watch_ends_instead_of_continuing_with_a_recreated_group"),
+                netty(
+                                "client/ClientCall",
+                                "BOOKMARK_TRUSTED_IN_ANY_GROUP",
+                                "a read with a bookmark is served by a replica of a removed group",
+                                "termsOf(hostedGroup == 0 ? freshness : freshness.inGroup(hostedGroup))",
+                                "termsOf(freshness)")
+                        .foundBy(
+                                "testkit.HostedWatchesAndBookmarksTest.a_bookmark_of_a_recreated_group_never_reads_a_replica_of_the_removed_group"));
     }
 }
