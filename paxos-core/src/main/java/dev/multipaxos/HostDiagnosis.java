@@ -21,6 +21,12 @@ final class HostDiagnosis {
                     "hosts " + host.unreachable() + " are unreachable",
                     "Start those hosts or check the network. Retire a host that is permanently lost"));
         }
+        if (host.catalogLeader() != 0 && host.groups() > 0 && outOfService(host) >= host.groups()) {
+            problems.add(new Problem(
+                    Reason.NO_GROUP_SERVES,
+                    "none of the host's groups can serve requests",
+                    "The host's other problems give the cause"));
+        }
         host.affected().forEach(groups -> problems.add(problem(host.host(), groups)));
         if (!host.placementProblems().isEmpty()) {
             problems.add(new Problem(
@@ -29,6 +35,19 @@ final class HostDiagnosis {
                     "Add hosts, or move the groups; see docs/guide/groups.md"));
         }
         return problems;
+    }
+
+    /** A group that is both stalled and leaderless is in two lists, so only the longer of these lists is counted. */
+    private static int outOfService(HostStatus host) {
+        return count(host, Reason.GROUPS_STOPPED)
+                + Math.max(count(host, Reason.GROUPS_LEADERLESS), count(host, Reason.GROUPS_HANGING));
+    }
+
+    private static int count(HostStatus host, Reason reason) {
+        return host.affected().stream()
+                .filter(groups -> groups.reason() == reason)
+                .mapToInt(AffectedGroups::count)
+                .sum();
     }
 
     private static Problem problem(int host, AffectedGroups groups) {

@@ -206,7 +206,7 @@ public record HostStatus(
 
     /**
      * {@return the host's health, with its problems and advice} A problem of individual groups is a warning: the host
-     * stays ready, because it serves its other groups. A quiescent group is healthy.
+     * stays ready as long as it serves other groups. A quiescent group is healthy.
      */
     public NodeHealth health() {
         return Diagnosis.of(this);

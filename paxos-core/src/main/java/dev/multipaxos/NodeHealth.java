@@ -57,6 +57,8 @@ public final class NodeHealth {
         OLD_KEY_IN_USE(false),
         /** The host has restarted, and is still opening the groups that its journal contains. */
         GROUPS_OPENING(true),
+        /** The host has groups, but all of them have stopped, have stalled or have no leader. */
+        NO_GROUP_SERVES(true),
         /** The host knows no leader of the catalog. Groups keep serving, but cannot be created, moved or removed. */
         CATALOG_NO_LEADER(false),
         /** The host cannot reach some of the other hosts. */
@@ -105,6 +107,7 @@ public final class NodeHealth {
         public boolean isHostOnly() {
             return switch (this) {
                 case GROUPS_OPENING,
+                        NO_GROUP_SERVES,
                         CATALOG_NO_LEADER,
                         HOSTS_UNREACHABLE,
                         GROUPS_STOPPED,

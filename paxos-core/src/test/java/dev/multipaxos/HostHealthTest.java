@@ -120,6 +120,18 @@ class HostHealthTest {
     }
 
     @Test
+    void a_host_is_live_but_not_ready_once_all_of_its_groups_are_out_of_service() {
+        host.affected.add(new AffectedGroups(Reason.GROUPS_STOPPED, 900, List.of(), ""));
+        host.affected.add(new AffectedGroups(Reason.GROUPS_HANGING, 1, List.of(), ""));
+        host.affected.add(new AffectedGroups(Reason.GROUPS_LEADERLESS, 99, List.of(), ""));
+        assertThat(host.status().health().isReady()).isTrue();
+
+        host.affected.set(2, new AffectedGroups(Reason.GROUPS_LEADERLESS, 100, List.of(), ""));
+        assertThat(host.reasons()).first().isEqualTo(Reason.NO_GROUP_SERVES);
+        assertThat(host.status().health().isLive()).isTrue();
+    }
+
+    @Test
     void the_text_of_a_host_round_trips_and_is_also_the_text_of_its_catalog() {
         host.affected.add(new AffectedGroups(Reason.GROUPS_STOPPED, 7, List.of("groups 5", "transfer x"), "why"));
         String text = StatusText.write(host.status());

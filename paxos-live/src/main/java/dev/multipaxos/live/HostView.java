@@ -5,6 +5,7 @@ import dev.multipaxos.HostStatus;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosHost;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,13 +37,14 @@ final class HostView implements ProcessView {
         NONE
     }
 
-    private record Row(GroupStatus group, Trouble trouble) {}
+    private record Row(GroupStatus group, Trouble trouble, boolean hasAllReplicas) {}
 
     private record Survey(HostStatus status, List<Row> rows, long atNanos) {}
 
     private static final Comparator<Row> ORDER = Comparator.comparing(Row::trouble)
             .thenComparingLong(
                     row -> row.trouble() == Trouble.LAGGING ? -row.group().behindSlots() : 0)
+            .thenComparing(Row::hasAllReplicas)
             .thenComparingLong(row -> -row.group().slotsPerSecond());
 
     private final PaxosHost host;
@@ -64,8 +66,10 @@ final class HostView implements ProcessView {
                     .filter(groups -> groups.reason() == NodeHealth.Reason.GROUPS_LAGGING)
                     .flatMap(groups -> groups.names().stream())
                     .toList();
+            List<Integer> unreachable = status.unreachable();
             List<Row> rows = host.groups().stream()
-                    .map(group -> new Row(group, trouble(group, lagging)))
+                    .map(group ->
+                            new Row(group, trouble(group, lagging), Collections.disjoint(group.hosts(), unreachable)))
                     .sorted(ORDER)
                     .toList();
             last = new Survey(status, rows, System.nanoTime());

@@ -31,6 +31,10 @@ public final class HealthLog {
     /** The health of a host is checked less often, because each check inspects all groups. */
     private static final long HOST_CHECK_INTERVAL_NANOS = 5 * CHECK_INTERVAL_NANOS;
 
+    /** A host with one of these problems also has unreachable hosts and leaderless groups, which need no line. */
+    private static final Set<NodeHealth.Reason> EXPLAIN_ALL_WARNINGS =
+            Set.of(NodeHealth.Reason.AWAITS_FOUNDERS, NodeHealth.Reason.NO_LEADER, NodeHealth.Reason.GROUPS_OPENING);
+
     private final String subject;
     private final long intervalNanos;
     private final Supplier<NodeHealth> health;
@@ -85,12 +89,13 @@ public final class HealthLog {
     }
 
     private void logHostWarnings(NodeHealth now, long nowNanos) {
-        if (!now.isReady()) {
-            seenSinceNanos.clear(); // The line that says why the host is not ready gives the cause of its warnings too.
+        if (EXPLAIN_ALL_WARNINGS.stream().anyMatch(now::has)) {
+            seenSinceNanos.clear();
             return;
         }
         List<NodeHealth.Problem> problems = now.problems().stream()
-                .filter(problem -> problem.reason().isHostOnly())
+                .filter(problem ->
+                        problem.reason().isHostOnly() && !problem.reason().keepsFromWork())
                 .toList();
         problems.forEach(problem -> seenSinceNanos.putIfAbsent(problem.reason(), nowNanos));
         seenSinceNanos.keySet().removeIf(reason -> !now.has(reason));
@@ -106,7 +111,7 @@ public final class HealthLog {
                     "{}: {}",
                     subject,
                     problems.stream().map(NodeHealth.Problem::toString).collect(Collectors.joining("; ")));
-        } else if (hasReported && problems.isEmpty()) {
+        } else if (hasReported && problems.isEmpty() && now.isReady()) {
             hasReported = false;
             LOG.info("{}: all hosts are reachable and all groups are healthy again", subject);
         }
