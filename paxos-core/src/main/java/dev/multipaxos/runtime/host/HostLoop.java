@@ -185,7 +185,11 @@ final class HostLoop implements Job, HostMonitor.Source {
         catalog.runChecks();
         NodeLog.setLogContext(null);
         parts.warnings().logIfDue();
-        monitor.onHeartbeat(nowNanos, applyBytes, parts.callbacks()::execute);
+        monitor.onHeartbeat(
+                nowNanos,
+                applyBytes,
+                parts.callbacks()::execute,
+                check -> parts.workerPools().catalog().task(catalog, check::run).scheduleNow());
         if (space.level() != spaceLevel || isSpaceLevelDisputed) {
             spaceLevel = space.level();
             isSpaceLevelDisputed = false;

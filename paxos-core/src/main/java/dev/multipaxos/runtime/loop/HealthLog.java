@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 /**
  * Logs why a node or a host is not ready: first after a grace period, and then once a minute. Also logs warnings about
  * certificates and keys: first when a problem appears, and then once an hour. The warnings that only hosts have share
- * one line, which is logged when a new kind of problem has outlasted the grace period, and then every ten minutes. Owned
- * by the event loop.
+ * one line, which is logged when a new kind of problem has outlasted the grace period, and then every ten minutes. Not
+ * thread-safe.
  */
 public final class HealthLog {
     private static final Logger LOG = NodeLog.of(HealthLog.class);
@@ -29,7 +29,7 @@ public final class HealthLog {
     private static final long HOST_AGAIN_NANOS = 10 * AGAIN_NANOS;
 
     /** The health of a host is checked less often, because each check inspects all groups. */
-    private static final long HOST_CHECK_INTERVAL_NANOS = 5 * CHECK_INTERVAL_NANOS;
+    public static final long HOST_CHECK_INTERVAL_NANOS = 5 * CHECK_INTERVAL_NANOS;
 
     /** A host with one of these problems also has unreachable hosts and leaderless groups, which need no line. */
     private static final Set<NodeHealth.Reason> EXPLAIN_ALL_WARNINGS =

@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.loop.HealthLog;
 import dev.multipaxos.runtime.loop.ListenerDispatcher;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -51,6 +52,7 @@ public final class HostMonitor {
     private final Meters meters;
     private final HealthLog healthLog;
     private volatile long backlogBytes;
+    private long checkedNanos; // owned by the loop
 
     public HostMonitor(
             Source source,
@@ -68,7 +70,8 @@ public final class HostMonitor {
         this.requests = requests;
         this.mailbox = mailbox;
         this.meters = new Meters(host, time);
-        this.healthLog = HealthLog.ofHost(host, () -> status().health(), time.nanoTime());
+        this.checkedNanos = time.nanoTime();
+        this.healthLog = HealthLog.ofHost(host, () -> status().health(), checkedNanos);
         catalog.add(ListenerDispatcher.toMeters(host, meters));
     }
 
@@ -108,10 +111,17 @@ public final class HostMonitor {
      *
      * @param applyBytes the bytes that wait for the state machines of all groups
      * @param callbacks runs the meters, which are application code
+     * @param background a single thread for the health check, which takes too long for the loop if there are many groups
      */
-    public void onHeartbeat(long nowNanos, long applyBytes, Executor callbacks) {
+    public void onHeartbeat(long nowNanos, long applyBytes, Executor callbacks, Executor background) {
         backlogBytes = applyBytes;
-        healthLog.logIfDue(nowNanos);
+        if (nowNanos - checkedNanos >= HealthLog.HOST_CHECK_INTERVAL_NANOS) {
+            checkedNanos = nowNanos;
+            background.execute(() -> {
+                NodeLog.setLogContext(null);
+                healthLog.logIfDue(nowNanos);
+            });
+        }
         if (meters.hasFsyncs()) {
             callbacks.execute(meters::reportFsyncs);
         }

@@ -104,9 +104,11 @@ class GroupSurveyTest {
 
     @Test
     void stalled_groups_make_the_host_unready_only_if_they_occupy_all_apply_threads() {
+        Consumer<Group> allButOne = group -> group.executing = group.name.equals("g0") ? 0 : 5;
+
         assertThat(reasons(group -> group.executing = 5)).containsExactly(Reason.GROUPS_HANGING);
-        assertThat(survey(1, group -> group.executing = 5).health().isReady()).isTrue();
-        assertThat(survey(2, group -> group.executing = 5).health().isReady()).isFalse();
+        assertThat(survey(2, allButOne).health().isReady()).isTrue();
+        assertThat(survey(3, allButOne).health().isReady()).isFalse();
     }
 
     @Test
