@@ -41,6 +41,9 @@ final class ClusterProbe {
     /** The maximum extra time that slower members get after the first healthy member has responded. */
     private static final long GRACE_NANOS_MAX = 500_000_000L;
 
+    /** The failure of a member that has responded to a survey without statuses. */
+    static final String NOT_REQUESTED = "the status was not requested";
+
     /** Thrown if all responses came from nodes that do not belong to the expected cluster. */
     static final class OtherCluster extends IOException {
         private static final long serialVersionUID = 1;
@@ -155,6 +158,14 @@ final class ClusterProbe {
         return new Round(awaited, withStatus).run();
     }
 
+    /** {@return whether the first member that responds is a host} Fails like {@link #survey}. */
+    boolean findsCatalog() throws IOException {
+        Round round = new Round(id -> false, false);
+        round.endsAtFirstResponse = true;
+        round.run();
+        return isCatalog;
+    }
+
     /** One survey. Owned by the calling thread. */
     private final class Round {
         private final IntPredicate awaited;
@@ -164,6 +175,7 @@ final class ClusterProbe {
         private final Set<String> contacted = new LinkedHashSet<>();
         private final Map<String, Response> responses = new LinkedHashMap<>();
         private final List<Description> descriptions = new ArrayList<>();
+        private boolean endsAtFirstResponse;
         private String foreign = ""; // The address of a node that belongs to another cluster, or empty.
 
         Round(IntPredicate awaited, boolean withStatus) {
@@ -176,7 +188,7 @@ final class ClusterProbe {
             long graceEnd = deadline;
             contact(seeds);
             contact(learned);
-            while (responses.size() < contacted.size()) {
+            while (responses.size() < contacted.size() && (!endsAtFirstResponse || descriptions.isEmpty())) {
                 Response response = Waits.poll(arrivals, lacksAwaited() ? deadline : graceEnd);
                 if (response == null) {
                     break;
@@ -253,8 +265,7 @@ final class ClusterProbe {
             }
             Description description = MemberRequests.expect(address, response, Description.class);
             if (!withStatus) {
-                return CompletableFuture.completedFuture(
-                        new Response(address, description, null, "the status was not requested"));
+                return CompletableFuture.completedFuture(new Response(address, description, null, NOT_REQUESTED));
             }
             return requests.status(address)
                     .handle((status, failure) -> new Response(

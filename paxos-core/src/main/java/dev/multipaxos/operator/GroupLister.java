@@ -6,7 +6,6 @@ import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;
 import dev.multipaxos.wire.client.ClientMessage.Operated;
-import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.GroupPage;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -73,11 +72,8 @@ final class GroupLister {
     }
 
     private GroupPage decode(Operated response) {
-        if (response.status() != Status.OK) {
-            throw MemberRequests.refusal(host, response);
-        }
         try {
-            return GroupPage.decode(response.body());
+            return GroupPage.decode(MemberRequests.requireOk(host, response).body());
         } catch (WireException e) {
             throw new PaxosException.Unavailable(host + ": its response cannot be read: " + e.getMessage());
         }

@@ -1,5 +1,6 @@
 package dev.multipaxos.operator;
 
+import dev.multipaxos.HostStatus;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
@@ -57,6 +58,7 @@ record MemberRequests(
     static final long ANY_CLUSTER = 0;
     static final long RETRY_MILLIS = 100;
 
+    private static final int HOST_STATUS_BYTES = 64 << 10;
     private static final Executor LATER = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS);
 
     MemberRequests forCluster(long id) {
@@ -85,6 +87,30 @@ record MemberRequests(
     CompletableFuture<NodeStatus> status(String member) {
         return require(member, new Operate(Task.STATUS, 0, 0))
                 .thenApply(response -> StatusText.read(response.body().toUtf8()));
+    }
+
+    CompletableFuture<HostStatus> hostStatus(String host) {
+        return sendToHost(host, new Operate(Task.STATUS, 0, 0)::withId, HOST_STATUS_BYTES)
+                .thenApply(response ->
+                        StatusText.readHost(requireOk(host, response).body().toUtf8()));
+    }
+
+    /**
+     * Tells the new leader of a hosted group that an operator has chosen it, so that its host does not rebalance the
+     * group soon. A host takes a transfer to itself as that notice.
+     *
+     * @param member the address of any member
+     * @return the leader. The transfer has succeeded even if the notice is lost, so the future does not fail
+     */
+    CompletableFuture<Integer> pin(String member, int leader) {
+        if (name == null) {
+            return CompletableFuture.completedFuture(leader);
+        }
+        return describe(member)
+                .thenCompose(group -> send(
+                        group.node() == leader ? member : group.addresses().getOrDefault(leader, member),
+                        new Operate(Task.HAND_OVER, leader, 0)))
+                .handle((response, failure) -> leader);
     }
 
     /**
@@ -171,12 +197,14 @@ record MemberRequests(
 
     /** {@return the response} The future fails unless the status of the response is OK. */
     CompletableFuture<Operated> require(String member, Operate request) {
-        return send(member, request).thenApply(response -> {
-            if (response.status() != Status.OK) {
-                throw refusal(member, response);
-            }
-            return response;
-        });
+        return send(member, request).thenApply(response -> requireOk(member, response));
+    }
+
+    static Operated requireOk(String member, Operated response) {
+        if (response.status() != Status.OK) {
+            throw refusal(member, response);
+        }
+        return response;
     }
 
     /** {@return the response, regardless of its status} */

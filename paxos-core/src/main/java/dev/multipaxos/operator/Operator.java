@@ -1,6 +1,7 @@
 package dev.multipaxos.operator;
 
 import dev.multipaxos.GroupType;
+import dev.multipaxos.HostStatus;
 import dev.multipaxos.Limits;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
@@ -8,6 +9,8 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.client.ClientMessage.HostRequest;
+import dev.multipaxos.wire.client.ClientMessage.HostTask;
 import dev.multipaxos.wire.client.ClientMessage.Operate;
 import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.client.ClientMessage.Status;
@@ -23,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.LongConsumer;
 
 /**
  * An admin client for a running cluster. It reads the status of members, transfers leadership, and takes snapshots and
@@ -116,13 +120,17 @@ public final class Operator implements AutoCloseable {
      * PaxosException.NotHere} if the group does not exist. The requests for all groups share one connection per host.
      *
      * <p>The results contain member ids. A member id is the id of the host, plus a multiple of 10,000 if the replica
-     * was added after the group was created; {@link #hostOf} converts it. A new leader can be specified by either id.
+     * was added after the group was created; {@link #hostOf} converts it. A new leader can be specified by either id. For ten minutes after a transfer, the hosts neither rebalance the group's leadership nor return it to a preferred leader.
      *
      * @param name the group's name
      * @return an operator that shares this operator's transport, so closing either operator closes both
      * @throws IllegalArgumentException if the name is empty, is not valid Unicode, or is longer than 255 bytes of UTF-8
      */
     public Operator group(String name) {
+        return new Operator(requests.forGroup(checkName(name)));
+    }
+
+    static String checkName(String name) {
         Bytes encoded = Bytes.utf8(name);
         if (name.isEmpty()
                 || encoded.length() > GroupType.NAME_BYTES_MAX
@@ -130,7 +138,7 @@ public final class Operator implements AutoCloseable {
             throw new IllegalArgumentException(
                     "a group name must be 1 to " + GroupType.NAME_BYTES_MAX + " bytes of valid UTF-8");
         }
-        return new Operator(requests.forGroup(name));
+        return name;
     }
 
     /**
@@ -152,9 +160,7 @@ public final class Operator implements AutoCloseable {
      * @throws IOException if the thread is interrupted
      */
     public boolean isHostCluster(List<String> members) throws IOException {
-        ClusterProbe probe = new ClusterProbe(requests.forGroup(null), members);
-        probe.survey(id -> false, false);
-        return probe.isCatalog();
+        return new ClusterProbe(requests.forGroup(null), members).findsCatalog();
     }
 
     /**
@@ -180,6 +186,49 @@ public final class Operator implements AutoCloseable {
      */
     public CompletableFuture<GroupListing> listGroups(String host) {
         return GroupLister.local(requests, host);
+    }
+
+    /**
+     * Requests the status of a host. The status names groups only if the client may operate every group.
+     *
+     * @param host the host's address, as {@code host:port}
+     * @return the status. The future fails with {@link PaxosException.Unavailable} if the host does not respond or
+     *     denies the request
+     */
+    public CompletableFuture<HostStatus> hostStatus(String host) {
+        return requests.hostStatus(host);
+    }
+
+    /**
+     * Makes a host transfer the leadership of all its groups to other hosts, for example before maintenance. Until the
+     * period ends or the host restarts, the hosts do not transfer leadership back. A group keeps its leader if none of
+     * its other hosts can lead. {@link HostStatus#leading} shows the progress.
+     *
+     * @param host the host's address, as {@code host:port}
+     * @param period how long the host stays drained, at most a year; zero ends an earlier drain
+     * @return a future that completes when the host has begun. It fails with {@link PaxosException.Unavailable} if the
+     *     host does not respond or denies the request
+     * @throws IllegalArgumentException if the period is negative or too long
+     */
+    public CompletableFuture<Void> drain(String host, Duration period) {
+        if (period.isNegative() || period.compareTo(TIMEOUT_MAX) > 0) {
+            throw new IllegalArgumentException("the period must be from zero to a year, not " + period);
+        }
+        int seconds = (int) period.plusNanos(999_999_999).toSeconds();
+        return requests.sendToHost(host, id -> new HostRequest(id, HostTask.DRAIN, "", 0, seconds), 0)
+                .thenAccept(response -> MemberRequests.requireOk(host, response));
+    }
+
+    /**
+     * Prepares to change the hosts of groups. This method sends no request.
+     *
+     * @param hosts the addresses of some hosts, as {@code host:port}
+     * @param progress receives the number of moves in progress in the whole cluster whenever that number has changed,
+     *     on the thread that waits for a change
+     * @return the available changes
+     */
+    public PlacementChanges placement(List<String> hosts, LongConsumer progress) {
+        return new PlacementChanges(new ClusterProbe(requests.forGroup(null), hosts), progress);
     }
 
     /**
@@ -231,7 +280,7 @@ public final class Operator implements AutoCloseable {
      */
     public CompletableFuture<Integer> transferLeadership(String member, int node) {
         return requests.require(member, new Operate(Task.HAND_OVER, node, 0))
-                .thenApply(response -> (int) response.slot());
+                .thenCompose(response -> requests.pin(member, (int) response.slot()));
     }
 
     /**
@@ -246,9 +295,10 @@ public final class Operator implements AutoCloseable {
      */
     public int transferLeadership(List<String> members, int node) throws IOException {
         ClusterProbe probe = new ClusterProbe(requests, members);
-        ClusterSurvey survey = probe.survey(id -> id == node, true);
+        IntPredicate isTarget = id -> id == node || (requests.name() != null && hostOf(id) == node);
+        ClusterSurvey survey = probe.survey(isTarget, true);
         for (ClusterSurvey.Entry target : survey.members()) {
-            if (target.id() == node && target.status() == null) {
+            if (isTarget.test(target.id()) && target.status() == null) {
                 throw new PaxosException.Unavailable(
                         "member " + node + " at " + target.reachedAt() + " does not respond: " + target.failure());
             }
@@ -259,7 +309,13 @@ public final class Operator implements AutoCloseable {
                 Operated response =
                         Waits.await(probe.requests().send(member.reachedAt(), new Operate(Task.HAND_OVER, node, 0)));
                 if (response.status() == Status.OK) {
-                    return (int) response.slot();
+                    int leader = (int) response.slot();
+                    String address = survey.responding().stream()
+                            .filter(other -> other.id() == leader)
+                            .findFirst()
+                            .orElse(member)
+                            .reachedAt();
+                    return Waits.await(probe.requests().pin(address, leader));
                 } else if (response.status() != Status.OVERLOADED) {
                     throw new PaxosException.NotExecuted(MemberRequests.reason(response));
                 }

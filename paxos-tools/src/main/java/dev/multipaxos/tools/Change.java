@@ -6,6 +6,7 @@ import dev.multipaxos.MembershipChange.Progress;
 import dev.multipaxos.MembershipChange.Stage;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.operator.Operator;
 import dev.multipaxos.transport.netty.MemberList;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
@@ -56,7 +57,15 @@ final class Change {
         Output output = command.output();
         Cluster cluster = command.connection().cluster();
         long id = again == null ? ThreadLocalRandom.current().nextLong(1, ID_MAX) : again;
-        return cluster.operate(operator -> {
+        return cluster.onTarget(target -> {
+            if (target.isHosts()) {
+                throw new CommandFailed(
+                        CommandFailed.USAGE,
+                        target.group() == null
+                                ? "the members are hosts, which this command does not change. A new host adds itself when it is started with join; then run 'members spread'. 'members retire ID' moves the groups off a host and removes it"
+                                : "only the catalog changes the members of a hosted group: use 'members move' or 'members replicas'");
+            }
+            Operator operator = target.operator();
             MemberList before = ClusterStatusProbe.listOf(operator.listMembers(cluster.addresses()));
             LeaderWatch watch = new LeaderWatch(operator, cluster, before);
             try (PaxosClient<Bytes, Bytes> client = cluster.client(watch.addresses())) {

@@ -1,5 +1,7 @@
 package dev.multipaxos.tools;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.multipaxos.Codec;
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param place where the addresses were specified: either the name of an option, or a file and a line number
  * @param timeout how long to wait for a response
  * @param snapshotTimeout how long to wait for a snapshot that makes no progress
- * @param group the members' group
+ * @param selected the setting that selects a group: a name for hosts, or an id for nodes; null if there is none
  * @param tls the client certificate and the trusted authorities; null for plain TCP
  */
 record Cluster(
@@ -31,7 +33,7 @@ record Cluster(
         String place,
         Duration timeout,
         Duration snapshotTimeout,
-        int group,
+        @Nullable Setting selected,
         @Nullable Tls tls) {
 
     /**
@@ -44,9 +46,41 @@ record Cluster(
     private static final Duration HALF_MIN = Duration.ofMillis(1);
     private static final Duration HALF_MAX = Duration.ofHours(1);
 
+    /** Work that needs a {@link Target}. */
+    interface TargetTask<T> {
+        T run(Target target) throws IOException;
+    }
+
     /** Work that needs an {@link Operator}. */
     interface Task<T> {
         T run(Operator operator) throws IOException;
+    }
+
+    /** {@return the group id of standalone nodes} {@link #target} rejects a setting that is not an id. */
+    int group() {
+        return selected != null && selected.isPositive() ? selected.positive() : 1;
+    }
+
+    /** Finds out whether the members are hosts or nodes, and checks that the selected group suits them. */
+    Target target(Operator operator) throws IOException {
+        Operator view;
+        try {
+            view = selected == null ? operator : operator.group(selected.value());
+        } catch (IllegalArgumentException e) {
+            throw requireNonNull(selected).wrong("is not a group: " + e.getMessage());
+        }
+        if (operator.isHostCluster(addresses)) {
+            return new Target(view, true, selected == null ? null : selected.value());
+        } else if (selected != null && !selected.isPositive()) {
+            throw selected.wrong("is not a number from 1 to " + Integer.MAX_VALUE
+                    + ". The members are standalone nodes, and only the groups of hosts have names");
+        }
+        return new Target(operator, false, null);
+    }
+
+    /** Like {@link #operate}, but passes the {@link #target} to the task. */
+    <T> T onTarget(TargetTask<T> task) throws IOException {
+        return operate(operator -> task.run(target(operator)));
     }
 
     /** {@return a client, which the caller closes} */
@@ -54,7 +88,7 @@ record Cluster(
         Duration half = half();
         PaxosClient.Builder<Bytes, Bytes> builder = PaxosClient.builder(Codec.bytes(), Codec.bytes())
                 .servers(servers.toArray(String[]::new))
-                .group(group)
+                .group(group())
                 .deadline(timeout)
                 .connectDeadline(half.compareTo(CONNECT_MAX) < 0 ? half : CONNECT_MAX)
                 .nativeEpoll(false); // Native epoll would only slow down startup.
@@ -74,6 +108,14 @@ record Cluster(
             return task.run(operator);
         } catch (PaxosException.InvalidConfiguration e) {
             throw new CommandFailed(CommandFailed.USAGE, place + ": " + String.join("; ", e.problems()));
+        } catch (PaxosException.NotHere e) {
+            boolean isGarbled = selected != null && selected.value().contains("\uFFFD");
+            throw new CommandFailed(
+                    CommandFailed.FAILED,
+                    e.getMessage()
+                            + (isGarbled
+                                    ? ". Java could not decode the name: use a UTF-8 locale, such as LC_ALL=C.UTF-8"
+                                    : ". 'paxos status --groups' lists the groups"));
         } catch (PaxosException.Unavailable e) {
             String message = String.valueOf(e.getMessage());
             throw new CommandFailed(CommandFailed.UNAVAILABLE, message + advice(message));
@@ -81,7 +123,9 @@ record Cluster(
     }
 
     private String advice(String message) {
-        if (!message.startsWith("no member responded")) {
+        if (!message.startsWith("no member responded")
+                || message.contains("Upgrade it")
+                || message.contains("authorizer")) {
             return "";
         }
         return tls == null && message.contains("TLS")
@@ -98,7 +142,7 @@ record Cluster(
                 .withNativeEpoll(false);
         NettyTransport transport = tls == null ? NettyTransport.tcp(options) : NettyTransport.tls(tls, options);
         try {
-            return Operator.start(transport, group, Limits.defaults().withFrameBytes(FRAME_BYTES_MAX))
+            return Operator.start(transport, group(), Limits.defaults().withFrameBytes(FRAME_BYTES_MAX))
                     .withTimeouts(timeout, snapshotTimeout);
         } catch (IOException e) {
             throw new CommandFailed(CommandFailed.USAGE, CommandFailed.text(e));

@@ -73,6 +73,24 @@ record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
         return unreached;
     }
 
+    /** {@return the member that users know by an id} Throws {@link CommandFailed} if there is none. */
+    int member(Target target, int id) {
+        if (target.group() == null) {
+            answer(id);
+            return id;
+        }
+        return list.members().stream()
+                .filter(member -> target.id(member) == id)
+                .max(Integer::compare)
+                .orElseThrow(() -> new CommandFailed(
+                        CommandFailed.FAILED,
+                        "host " + id + " has no replica" + target.ofGroup() + ", which is on hosts "
+                                + list.members().stream()
+                                        .map(target::id)
+                                        .sorted()
+                                        .toList()));
+    }
+
     /** {@return the result for a member} Throws {@link CommandFailed} if no member has this id. */
     Answer answer(int member) {
         Answer answer = answers.get(member);

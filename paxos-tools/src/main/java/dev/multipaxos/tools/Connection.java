@@ -103,9 +103,9 @@ final class Connection {
 
     @Option(
             names = "--" + GROUP,
-            paramLabel = "N",
+            paramLabel = "GROUP",
             scope = ScopeType.INHERIT,
-            description = "the members' group id; the default is 1")
+            description = "for hosts: the name of one group. For nodes: their group id; the default is 1")
     private @Nullable String group;
 
     private Map<String, Setting> options() {
@@ -141,14 +141,13 @@ final class Connection {
         }
         settings.putAll(options);
         Setting wait = settings.get(TIMEOUT);
-        Setting number = settings.get(GROUP);
         Setting members = settings.get(AT);
         return new Cluster(
                 addresses(members),
                 members == null ? "--" + AT : members.place(),
                 wait == null ? DEFAULT_TIMEOUT : wait.duration(),
                 wait == null ? DEFAULT_SNAPSHOT_TIMEOUT : wait.duration(),
-                number == null ? 1 : number.positive(),
+                settings.get(GROUP),
                 tls(settings));
     }
 

@@ -12,12 +12,18 @@ import picocli.CommandLine.Mixin;
         name = "members",
         sortOptions = false,
         abbreviateSynopsis = true,
-        description = "Lists the members, or changes the membership.",
+        description =
+                "Lists the members, or changes the membership. For hosts, it lists all hosts, or the hosts of one group.",
         subcommands = {
             ChangeCommands.Add.class,
             ChangeCommands.Remove.class,
             ChangeCommands.Replace.class,
-            ChangeCommands.Zones.class
+            ChangeCommands.Zones.class,
+            PlacementCommands.Retire.class,
+            PlacementCommands.Spread.class,
+            PlacementCommands.Move.class,
+            PlacementCommands.Cancel.class,
+            PlacementCommands.Replicas.class
         },
         footer = {
             "",
@@ -47,14 +53,17 @@ final class MembersCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        MemberList list =
-                cluster.operate(operator -> ClusterStatusProbe.listOf(operator.listMembers(cluster.addresses())));
+        return cluster.onTarget(target ->
+                print(target, ClusterStatusProbe.listOf(target.operator().listMembers(cluster.addresses()))));
+    }
+
+    private int print(Target target, MemberList list) throws IOException {
         if (output.isJson()) {
-            output.json(json -> write(json, list));
+            output.json(json -> write(json, target, list));
             return 0;
         }
         for (int member : list.members()) {
-            output.line(member + "  " + list.addresses().getOrDefault(member, "address not known")
+            output.line(target.id(member) + "  " + list.addresses().getOrDefault(member, "address not known")
                     + (member == list.leader() ? "  leads" : ""));
         }
         if (list.leader() == 0) {
@@ -66,12 +75,12 @@ final class MembersCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static void write(JsonGenerator json, MemberList list) throws IOException {
+    private static void write(JsonGenerator json, Target target, MemberList list) throws IOException {
         json.writeStartObject();
         json.writeArrayFieldStart("members");
         for (int member : list.members()) {
             json.writeStartObject();
-            json.writeNumberField("id", member);
+            json.writeNumberField("id", target.id(member));
             String address = list.addresses().get(member);
             if (address != null) {
                 json.writeStringField("address", address);
@@ -79,7 +88,7 @@ final class MembersCommand implements Callable<Integer> {
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeNumberField("leader", list.leader());
+        json.writeNumberField("leader", target.id(list.leader()));
         json.writeBooleanField("settled", list.settled());
         json.writeEndObject();
     }

@@ -41,7 +41,9 @@ final class RotateKeysCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        return cluster.operate(operator -> {
+        return cluster.onTarget(target -> {
+            target.requireNoGroup("rotate-keys");
+            Operator operator = target.operator();
             ClusterStatusProbe clusterStatusProbe =
                     ClusterStatusProbe.of(operator.survey(cluster.addresses(), id -> true));
             members.forEach(clusterStatusProbe::reached); // Fail before any member has started its rotation.

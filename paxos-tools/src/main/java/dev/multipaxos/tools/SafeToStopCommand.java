@@ -1,7 +1,6 @@
 package dev.multipaxos.tools;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import dev.multipaxos.NodeStatus;
 import dev.multipaxos.StopSafety;
 import java.io.IOException;
 import java.util.List;
@@ -10,6 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.function.IntPredicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -19,8 +19,9 @@ import picocli.CommandLine.Parameters;
         name = "safe-to-stop",
         sortOptions = false,
         abbreviateSynopsis = true,
-        description = "Checks whether the cluster keeps serving if one more member is stopped, or if the given"
-                + " members are stopped together. Exit code 0: safe. 1: not safe. 3: no member responds.",
+        description =
+                "Checks whether the cluster keeps serving if one more member is stopped, or if the given"
+                        + " members are stopped together. For hosts, every group must keep a quorum. Exit code 0: safe. 1: not safe. 3: no member responds.",
         footer = {"", "Example: ${ROOT-COMMAND-NAME} safe-to-stop 2 --at db1:7001,db2:7001"})
 @SuppressWarnings({"UnusedVariable", "NullAway.Init", "FieldMayBeFinal"}) // picocli sets the fields
 final class SafeToStopCommand implements Callable<Integer> {
@@ -45,18 +46,43 @@ final class SafeToStopCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        ClusterStatusProbe clusterStatusProbe =
-                cluster.operate(operator -> ClusterStatusProbe.of(operator.survey(cluster.addresses(), id -> true)));
+        return cluster.onTarget(target -> {
+            target.requireNoGroup("safe-to-stop");
+            if (target.isHosts()) {
+                HostSurvey hosts = HostSurvey.of(target.operator(), cluster.addresses());
+                return report(
+                        hosts.catalog(),
+                        running -> StopSafety.ofHosts(hosts.statuses().values().stream()
+                                .filter(status -> running.test(status.host()))
+                                .toList()));
+            }
+            ClusterStatusProbe nodes = ClusterStatusProbe.of(target.operator().survey(cluster.addresses(), id -> true));
+            return report(nodes, ruleOfNodes(nodes));
+        });
+    }
+
+    /** Evaluates the stop safety from the statuses of some of the responding members. */
+    interface Rule {
+        StopSafety evaluate(IntPredicate running);
+    }
+
+    static Rule ruleOfNodes(ClusterStatusProbe nodes) {
+        return running -> StopSafety.of(nodes.statuses().stream()
+                .filter(status -> running.test(status.node()))
+                .toList());
+    }
+
+    private int report(ClusterStatusProbe clusterStatusProbe, Rule rule) throws IOException {
         Set<Integer> stopped = new TreeSet<>(members);
         stopped.forEach(clusterStatusProbe::answer); // This fails if an id does not belong to a member.
-        StopSafety now = StopSafety.of(clusterStatusProbe.statuses());
+        StopSafety now = rule.evaluate(id -> true);
         Map<Integer, String> unavailable = new TreeMap<>(now.unavailable());
         clusterStatusProbe.answers().forEach((id, answer) -> {
             if (answer.status() == null) {
                 unavailable.put(id, "it does not respond: " + answer.trouble());
             }
         });
-        Map<Integer, String> unsafe = unsafe(clusterStatusProbe, stopped);
+        Map<Integer, String> unsafe = unsafe(clusterStatusProbe, rule, stopped);
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
@@ -81,13 +107,10 @@ final class SafeToStopCommand implements Callable<Integer> {
      * {@return the members that must not be stopped, with the reasons} Each member is evaluated on the assumption that
      * all other members in {@code stopped} have already stopped.
      */
-    static Map<Integer, String> unsafe(ClusterStatusProbe clusterStatusProbe, Set<Integer> stopped) {
+    static Map<Integer, String> unsafe(ClusterStatusProbe clusterStatusProbe, Rule rule, Set<Integer> stopped) {
         Map<Integer, String> unsafe = new TreeMap<>();
         for (int id : stopped.isEmpty() ? clusterStatusProbe.list().members() : stopped) {
-            List<NodeStatus> running = clusterStatusProbe.statuses().stream()
-                    .filter(status -> status.node() == id || !stopped.contains(status.node()))
-                    .toList();
-            StopSafety safety = StopSafety.of(running);
+            StopSafety safety = rule.evaluate(other -> other == id || !stopped.contains(other));
             if (!safety.isSafeToStop(id)) {
                 unsafe.put(id, safety.unsafe().getOrDefault(id, "no member's status confirms the current membership"));
             }

@@ -61,15 +61,18 @@ record Setting(String value, String place, Path directory) {
 
     /** {@return the value as a positive integer} */
     int positive() {
-        try {
-            int number = Integer.parseInt(value);
-            if (number > 0) {
-                return number;
-            }
-        } catch (NumberFormatException e) {
-            // The error is reported below.
+        if (!isPositive()) {
+            throw wrong("is not a number from 1 to " + Integer.MAX_VALUE);
         }
-        throw wrong("is not a number from 1 to " + Integer.MAX_VALUE);
+        return Integer.parseInt(value);
+    }
+
+    boolean isPositive() {
+        try {
+            return Integer.parseInt(value) > 0;
+        } catch (NumberFormatException e) {
+            return false;
+        }
     }
 
     /** {@return the value as two comma-separated positive integers} */

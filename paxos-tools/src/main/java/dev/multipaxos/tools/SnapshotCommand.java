@@ -1,10 +1,18 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.operator.GroupInfo;
+import dev.multipaxos.operator.GroupListing;
 import dev.multipaxos.operator.Operator;
+import dev.multipaxos.wire.PeerText;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Semaphore;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -15,13 +23,20 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         abbreviateSynopsis = true,
         description =
-                "Makes members take a snapshot, one member at a time, and waits until each snapshot is" + " durable.",
+                "Makes members take a snapshot, one member at a time, and waits until each snapshot is durable. A host takes a snapshot of each of its groups, unless --group selects one.",
         footer = {"", "Example: ${ROOT-COMMAND-NAME} snapshot 2 --at db1:7001,db2:7001"})
-@SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields
+@SuppressWarnings({"UnusedVariable", "NullAway.Init", "FieldMayBeFinal"}) // picocli sets the fields
 final class SnapshotCommand implements Callable<Integer> {
 
-    @Parameters(arity = "1..*", paramLabel = "MEMBER", split = ",", description = "the ids of the members")
-    private List<Integer> members;
+    /** The number of groups of one host that are asked for a snapshot at the same time. */
+    private static final int GROUPS_AT_ONCE = 256;
+
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "MEMBER",
+            split = ",",
+            description = "the ids of the members; for hosts, the default is all")
+    private List<Integer> members = List.of();
 
     @Mixin
     private Connection connection;
@@ -35,37 +50,109 @@ final class SnapshotCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        return cluster.operate(operator -> {
-            ClusterStatusProbe clusterStatusProbe =
-                    ClusterStatusProbe.of(operator.survey(cluster.addresses(), members::contains));
-            members.forEach(clusterStatusProbe::reached); // Check all members before taking any snapshot.
-            for (int member : members) {
-                printResult(member, take(operator, member, clusterStatusProbe.reached(member)));
+        return cluster.onTarget(target -> {
+            if (members.isEmpty() && !target.isHosts()) {
+                throw new CommandFailed(
+                        CommandFailed.USAGE, "specify the ids of the members, for example 'snapshot 1,2'");
             }
-            return 0;
+            ClusterStatusProbe survey = ClusterStatusProbe.of(target.operator()
+                    .survey(cluster.addresses(), id -> members.isEmpty() || members.contains(target.id(id))));
+            List<Integer> selected = members.isEmpty()
+                    ? survey.list().members().stream()
+                            .filter(member -> !isWitness(survey.answer(member)))
+                            .toList()
+                    : members.stream().map(id -> survey.member(target, id)).toList();
+            selected.forEach(survey::reached); // Check all members before taking any snapshot.
+            boolean isComplete = true;
+            for (int member : selected) {
+                String address = survey.reached(member);
+                long slot = take(target, member, address);
+                if (target.isWholeHostCluster()) {
+                    isComplete &= takeForAllGroups(target.operator(), member, address, slot);
+                } else {
+                    printResult(target, member, slot);
+                }
+            }
+            return isComplete ? 0 : CommandFailed.FAILED;
         });
     }
 
-    private static long take(Operator operator, int member, String address) {
+    private static boolean isWitness(ClusterStatusProbe.Answer answer) {
+        NodeStatus status = answer.status();
+        return status != null && status.membership().isWitness();
+    }
+
+    private static long take(Target target, int member, String address) {
         try {
-            return operator.snapshot(address).join();
+            return target.operator().snapshot(address).join();
         } catch (CompletionException e) {
             throw new CommandFailed(
                     CommandFailed.FAILED,
-                    "member " + member + " failed to take a snapshot: " + Cluster.failureReason(address, e));
+                    target.name(member) + " failed to take a snapshot" + target.ofGroup() + ": "
+                            + Cluster.failureReason(address, e));
         }
     }
 
-    private void printResult(int member, long slot) throws IOException {
+    /** Takes a snapshot of each group on a host, and continues after a failure. {@return whether all succeeded} */
+    private boolean takeForAllGroups(Operator operator, int host, String address, long catalogSlot) throws IOException {
+        GroupListing listing = operator.listGroups(address).join();
+        // A group whose log is empty has nothing to put in a snapshot.
+        List<String> names = listing.groups().stream()
+                .filter(group -> group.replica() != null
+                        && (group.replica().chosenUpTo() > 0 || group.replica().failure() != null))
+                .map(GroupInfo::name)
+                .toList();
+        Map<String, String> failures = new ConcurrentSkipListMap<>();
+        Semaphore window = new Semaphore(GROUPS_AT_ONCE);
+        for (String name : names) {
+            window.acquireUninterruptibly();
+            CompletableFuture<?> unused = operator.group(name).snapshot(address).whenComplete((slot, failure) -> {
+                if (failure != null) {
+                    failures.put(name, Cluster.failureReason(address, failure));
+                }
+                window.release();
+            });
+        }
+        window.acquireUninterruptibly(GROUPS_AT_ONCE);
+        int taken = names.size() - failures.size();
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeNumberField("member", member);
+                json.writeNumberField("member", host);
+                json.writeNumberField("slot", catalogSlot);
+                json.writeNumberField("groups", taken);
+                json.writeArrayFieldStart("failed");
+                for (Map.Entry<String, String> failure : failures.entrySet()) {
+                    json.writeStartObject();
+                    json.writeStringField("group", failure.getKey());
+                    json.writeStringField("reason", failure.getValue());
+                    json.writeEndObject();
+                }
+                json.writeEndArray();
+                json.writeBooleanField("complete", listing.complete() && failures.isEmpty());
+                json.writeEndObject();
+            });
+        } else {
+            output.line("host " + host + " has snapshots of the catalog and of " + taken
+                    + (taken == 1 ? " group" : " groups"));
+            failures.forEach((name, why) -> output.line("   no snapshot of " + PeerText.quoted(name) + ": " + why));
+            if (!listing.complete()) {
+                output.line("   the groups that this client may not operate were skipped");
+            }
+        }
+        return listing.complete() && failures.isEmpty();
+    }
+
+    private void printResult(Target target, int member, long slot) throws IOException {
+        if (output.isJson()) {
+            output.json(json -> {
+                json.writeStartObject();
+                json.writeNumberField("member", target.id(member));
                 json.writeNumberField("slot", slot);
                 json.writeEndObject();
             });
         } else {
-            output.line("member " + member + " has a snapshot up to slot " + slot);
+            output.line(target.name(member) + " has a snapshot" + target.ofGroup() + " up to slot " + slot);
         }
     }
 }

@@ -1,16 +1,21 @@
 package dev.multipaxos.tools;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import dev.multipaxos.HostStatus;
+import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.spi.EncryptionStatus;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -20,11 +25,22 @@ import picocli.CommandLine.Option;
         name = "status",
         sortOptions = false,
         abbreviateSynopsis = true,
-        description = "Shows the status of every member, with any problems and advice. Exit code 0: all members"
-                + " respond, are ready, and can reach each other.",
-        footer = {"", "Example: ${ROOT-COMMAND-NAME} status --at db1:7001,db2:7001"})
+        description =
+                "Shows the status of every member, with any problems and advice. Exit code 0: all members"
+                        + " respond, are ready, and can reach each other. For hosts, it also shows the groups that have problems.",
+        footer = {
+            "",
+            "Example: ${ROOT-COMMAND-NAME} status --at db1:7001,db2:7001",
+            "         ${ROOT-COMMAND-NAME} status --group alice --at h1:7101"
+        })
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields
 final class StatusCommand implements Callable<Integer> {
+
+    /** The text output shows at most this many groups that have problems. */
+    private static final int PROBLEM_GROUPS_MAX = 20;
+
+    @Option(names = "--groups", description = "for hosts: list all groups instead of the hosts")
+    private boolean groups;
 
     @Option(names = "--details", description = "print the complete status of each member")
     private boolean details;
@@ -41,80 +57,186 @@ final class StatusCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        ClusterStatusProbe clusterStatusProbe =
-                cluster.operate(operator -> ClusterStatusProbe.of(operator.survey(cluster.addresses(), id -> true)));
+        boolean isHealthy = cluster.onTarget(target -> {
+            if (groups) {
+                target.requireHosts("--groups");
+                target.requireNoGroup("--groups");
+                return showGroups(
+                        GroupTable.of(target.operator(), HostSurvey.of(target.operator(), cluster.addresses())));
+            }
+            return target.isWholeHostCluster()
+                    ? showHosts(target, HostSurvey.of(target.operator(), cluster.addresses()))
+                    : showMembers(
+                            target, ClusterStatusProbe.of(target.operator().survey(cluster.addresses(), id -> true)));
+        });
+        return isHealthy ? 0 : CommandFailed.FAILED;
+    }
+
+    // Each of the following three methods returns whether everything that it shows is healthy.
+
+    private boolean showMembers(Target target, ClusterStatusProbe members) throws IOException {
         if (output.isJson()) {
-            output.json(json -> write(json, clusterStatusProbe));
+            output.json(json -> write(json, target.group(), target::id, members));
         } else {
-            clusterStatusProbe.answers().forEach((member, answer) -> print(clusterStatusProbe, member, answer));
+            members.answers().keySet().forEach(member -> print(target, members, member, null));
         }
-        return clusterStatusProbe.isHealthy() ? 0 : CommandFailed.FAILED;
+        return members.isHealthy();
+    }
+
+    private boolean showHosts(Target target, HostSurvey hosts) throws IOException {
+        List<GroupTable.Row> troubled = hosts.isHealthy() || hosts.statuses().isEmpty()
+                ? List.of()
+                : GroupTable.of(target.operator(), hosts).withProblems();
+        if (output.isJson()) {
+            output.json(json -> {
+                json.writeStartObject();
+                writeMembers(json, target::id, hosts.catalog(), hosts.statuses());
+                json.writeBooleanField("whole", hosts.isHealthy());
+                write(json, "groupsWithProblems", troubled);
+                json.writeEndObject();
+            });
+            return hosts.isHealthy();
+        }
+        hosts.catalog()
+                .answers()
+                .keySet()
+                .forEach(host ->
+                        print(target, hosts.catalog(), host, hosts.statuses().get(host)));
+        if (!troubled.isEmpty()) {
+            output.line("groups with problems: " + troubled.size());
+            troubled.stream().limit(PROBLEM_GROUPS_MAX).forEach(row -> output.line("   " + row.line()));
+        }
+        if (troubled.size() > PROBLEM_GROUPS_MAX) {
+            output.line("   and " + (troubled.size() - PROBLEM_GROUPS_MAX) + " more; --groups lists all groups");
+        }
+        return hosts.isHealthy();
+    }
+
+    private boolean showGroups(GroupTable table) throws IOException {
+        boolean isHealthy = table.withProblems().isEmpty();
+        if (output.isJson()) {
+            output.json(json -> {
+                json.writeStartObject();
+                write(json, "groups", table.rows());
+                json.writeBooleanField("complete", table.isComplete());
+                json.writeBooleanField("whole", isHealthy);
+                json.writeEndObject();
+            });
+        } else {
+            table.rows().forEach(row -> output.line(row.line()));
+        }
+        if (!table.isComplete()) {
+            output.progress("the list omits the groups that this client may not operate");
+        } else if (table.rows().isEmpty()) {
+            output.progress("there are no groups");
+        }
+        return isHealthy;
     }
 
     // ---- text output ----
 
-    private void print(ClusterStatusProbe clusterStatusProbe, int member, ClusterStatusProbe.Answer answer) {
+    /** Prints a member. {@code host} is the status of the whole host if the member belongs to a catalog. */
+    private void print(Target target, ClusterStatusProbe members, int member, @Nullable HostStatus host) {
+        ClusterStatusProbe.Answer answer = members.answer(member);
         NodeStatus status = answer.status();
+        String start = target.id(member) + "  " + answer.address() + "  ";
         if (status == null) {
-            output.line(member + "  " + answer.address() + "  does not respond: " + answer.trouble());
+            output.line(start + "does not respond: " + answer.trouble());
             return;
         }
+        NodeHealth health = host == null ? status.health() : host.health();
         long lacks = status.log().knownUpTo() - status.log().executedSlot();
-        output.line(member + "  " + answer.address() + "  " + role(status) + "  slot "
+        output.line(start
+                + (host == null
+                        ? ""
+                        : "groups " + host.groups() + ", leading " + host.leading()
+                                + (host.moving() > 0 ? ", moving " + host.moving() : "") + "  catalog: ")
+                + role(target, status) + "  slot "
                 + status.log().executedSlot() + (lacks > 0 ? ", lag " + lacks : "") + "  "
-                + (status.health().isReady() ? "ready" : "NOT READY")
+                + (health.isReady() ? "ready" : "NOT READY")
                 + (status.log().rebuilding() ? ", rebuilding" : ""));
-        Set<Integer> unreached = clusterStatusProbe.unreached(status);
-        if (!unreached.isEmpty()) {
-            output.line("   cannot reach " + unreached);
+        Set<Integer> unreached = members.unreached(status);
+        if (!unreached.isEmpty() && !health.has(NodeHealth.Reason.HOSTS_UNREACHABLE)) {
+            output.line("   cannot reach " + unreached.stream().map(target::id).toList());
         }
-        for (Problem problem : status.health().problems()) {
+        for (Problem problem : health.problems()) {
             output.line("   " + problem.reason() + ": " + problem);
         }
         if (!status.security().equals(SecurityStatus.NONE)) {
             output.line("   " + status.security());
         }
         if (details) {
-            output.line("   " + status);
+            output.line("   " + (host == null ? status : host));
         }
     }
 
-    private static String role(NodeStatus status) {
-        return status.isLeader() ? "leads" : status.leader() == 0 ? "knows no leader" : "follows " + status.leader();
+    private static String role(Target target, NodeStatus status) {
+        return status.isLeader()
+                ? "leads"
+                : status.leader() == 0 ? "knows no leader" : "follows " + target.id(status.leader());
     }
 
     // ---- JSON output ----
 
-    static void write(JsonGenerator json, ClusterStatusProbe clusterStatusProbe) throws IOException {
+    /** Writes the status of nodes or of one group. {@code ids} maps member ids to the ids that users know. */
+    static void write(JsonGenerator json, @Nullable String group, IntUnaryOperator ids, ClusterStatusProbe members)
+            throws IOException {
         json.writeStartObject();
+        if (group != null) {
+            json.writeStringField("group", group);
+        }
+        writeMembers(json, ids, members, Map.of());
+        json.writeBooleanField("whole", members.isHealthy());
+        json.writeEndObject();
+    }
+
+    private static void write(JsonGenerator json, String name, List<GroupTable.Row> rows) throws IOException {
+        json.writeArrayFieldStart(name);
+        for (GroupTable.Row row : rows) {
+            row.write(json);
+        }
+        json.writeEndArray();
+    }
+
+    private static void writeMembers(
+            JsonGenerator json, IntUnaryOperator ids, ClusterStatusProbe members, Map<Integer, HostStatus> hosts)
+            throws IOException {
         json.writeArrayFieldStart("members");
         for (Map.Entry<Integer, ClusterStatusProbe.Answer> each :
-                clusterStatusProbe.answers().entrySet()) {
+                members.answers().entrySet()) {
             json.writeStartObject();
-            json.writeNumberField("id", each.getKey());
+            json.writeNumberField("id", ids.applyAsInt(each.getKey()));
             json.writeStringField("address", each.getValue().address());
             NodeStatus status = each.getValue().status();
+            HostStatus host = hosts.get(each.getKey());
             json.writeBooleanField("answers", status != null);
             if (status == null) {
                 json.writeStringField("trouble", each.getValue().trouble());
             } else {
-                write(json, status);
+                write(json, ids, status, host == null ? status.health() : host.health());
+            }
+            if (host != null) {
+                json.writeNumberField("groups", host.groups());
+                json.writeNumberField("leadingGroups", host.leading());
+                json.writeNumberField("quiescentGroups", host.resting());
+                json.writeNumberField("movingGroups", host.moving());
+                json.writeNumberField("stoppedGroups", host.stopped());
+                json.writeNumberField("leaderlessGroups", host.leaderless());
             }
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeNumberField("leader", clusterStatusProbe.list().leader());
-        json.writeBooleanField("settled", clusterStatusProbe.list().settled());
-        json.writeBooleanField("whole", clusterStatusProbe.isHealthy());
-        json.writeEndObject();
+        json.writeNumberField("leader", ids.applyAsInt(members.list().leader()));
+        json.writeBooleanField("settled", members.list().settled());
     }
 
-    private static void write(JsonGenerator json, NodeStatus status) throws IOException {
+    private static void write(JsonGenerator json, IntUnaryOperator ids, NodeStatus status, NodeHealth health)
+            throws IOException {
         json.writeStringField("role", status.role().name().toLowerCase(Locale.ROOT));
-        json.writeNumberField("leader", status.leader());
-        json.writeBooleanField("ready", status.health().isReady());
+        json.writeNumberField("leader", ids.applyAsInt(status.leader()));
+        json.writeBooleanField("ready", health.isReady());
         json.writeArrayFieldStart("problems");
-        for (Problem problem : status.health().problems()) {
+        for (Problem problem : health.problems()) {
             json.writeStartObject();
             json.writeStringField("reason", problem.reason().name());
             json.writeStringField("what", problem.what());
@@ -136,7 +258,7 @@ final class StatusCommand implements Callable<Integer> {
         json.writeNumberField("memoryBytes", status.load().memoryBytes());
         json.writeArrayFieldStart("connected");
         for (int peer : status.peers().connected()) {
-            json.writeNumber(peer);
+            json.writeNumber(ids.applyAsInt(peer));
         }
         json.writeEndArray();
         json.writeNumberField("version", status.membership().ownVersion());

@@ -63,7 +63,7 @@ class ClusterStatusProbeTest {
                 of(new Answer("db1:7001", follower(1, 2).build(), ""), new Answer("db2:7001", null, "it \"sleeps\""));
         StringWriter out = new StringWriter();
         try (JsonGenerator json = new JsonFactory().createGenerator(out)) {
-            StatusCommand.write(json, clusterStatusProbe);
+            StatusCommand.write(json, null, id -> id, clusterStatusProbe);
         }
         String expected = """
                 {"members":[\

@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -36,8 +37,15 @@ final class Clients {
     /** A lookup of a group name that is not in this host's copy of the catalog (the replicated list of groups). */
     private record PendingLookup(long connection, ClientMessage.Locate question) {}
 
+    /** The requests of one connection to one group. */
+    private record Route(long connection, int group) {}
+
+    /** A frame for a group, and the id of the command or query in it. An empty frame has the id 0. */
+    private record Request(long id, Bytes frame) {}
+
     private final HostParts host;
     private final GroupReconciler groupReconciler;
+    private final AuthorizerCalls authorizer;
     private final OperatorRequests operators;
     private final Set<Long> connections = new HashSet<>(); // The open connections that have sent a request.
 
@@ -46,13 +54,17 @@ final class Clients {
     private final Map<Long, Set<HostedGroup<?, ?, ?>>> called = new HashMap<>();
     private final Map<HostedGroup<?, ?, ?>, Set<Long>> callers = new HashMap<>();
 
+    // The requests that wait until the authorizer has decided whether their client may use the group, oldest first.
+    private final Map<Route, List<Request>> unauthorized = new HashMap<>();
+
     private List<PendingLookup> pendingLookups = new ArrayList<>();
     private boolean readsCatalog;
 
-    Clients(HostParts host, GroupReconciler groupReconciler) {
-        this.host = host;
+    Clients(HostLoop loop, GroupReconciler groupReconciler) {
+        this.host = loop.parts();
         this.groupReconciler = groupReconciler;
-        this.operators = new OperatorRequests(host, groupReconciler, this, new AuthorizerCalls(host));
+        this.authorizer = new AuthorizerCalls(host);
+        this.operators = new OperatorRequests(loop, groupReconciler, this, authorizer);
     }
 
     void onMessage(long connection, Caller caller, ClientMessage message) {
@@ -61,7 +73,7 @@ final class Clients {
             if (message instanceof ClientMessage.Routed routed) {
                 onRouted(connection, caller, routed);
             } else if (message instanceof ClientMessage.Locate question) {
-                onLocate(connection, question);
+                onLocate(connection, caller, question);
             } else if (message instanceof ClientMessage.Named named) {
                 operators.onNamed(connection, caller, named);
             } else if (message instanceof ClientMessage.Operate request) {
@@ -86,19 +98,61 @@ final class Clients {
 
     // ---- calls
 
+    /**
+     * Handles a command or query. A group responds to some requests without asking the authorizer, for example to name
+     * its leader. The first request of a connection therefore waits until the authorizer has permitted the client to
+     * use the group at all. A client without that permission gets the same response as for an unknown group id.
+     */
     private void onRouted(long connection, Caller caller, ClientMessage.Routed routed) throws WireException {
+        Bytes frame = routed.frame();
+        Request request = new Request(frame.length() == 0 ? 0 : idOfCall(ClientCodec.decode(frame)), frame);
         HostedGroup<?, ?, ?> group = groupReconciler.get(routed.group());
-        if (routed.frame().length() == 0) {
+        Route route = new Route(connection, routed.group());
+        if (caller.equals(Caller.ANYBODY)) {
+            deliver(route, caller, group, request);
+            return;
+        }
+        List<Request> waiting = unauthorized.get(route);
+        if (waiting == null
+                && (group == null
+                        || frame.length() == 0
+                        || called.getOrDefault(connection, Set.of()).contains(group))) {
+            deliver(route, caller, group, request);
+        } else if (!host.requestBudget().enter(1, frame.length())) {
+            deliver(route, caller, null, request);
+        } else if (waiting != null) {
+            waiting.add(request);
+        } else {
+            unauthorized.put(route, new ArrayList<>(List.of(request)));
+            Caller forGroup = Permission.forGroup(
+                    caller, Objects.requireNonNull(group).entry().name());
+            if (!authorizer.run(
+                    () -> Permission.lookupRefusal(forGroup) == null,
+                    isPermitted -> onAuthorized(route, caller, isPermitted))) {
+                onAuthorized(route, caller, false);
+            }
+        }
+    }
+
+    private void onAuthorized(Route route, Caller caller, boolean isPermitted) {
+        HostedGroup<?, ?, ?> group = isPermitted ? groupReconciler.get(route.group()) : null;
+        for (Request request : Objects.requireNonNull(unauthorized.remove(route))) {
+            host.requestBudget().leave(1, request.frame().length());
+            deliver(route, caller, group, request);
+        }
+    }
+
+    /** Passes a request to the group, or redirects the client if the group is null or not running. */
+    private void deliver(Route route, Caller caller, @Nullable HostedGroup<?, ?, ?> group, Request request) {
+        long connection = route.connection();
+        if (request.frame().length() == 0) {
             if (group != null && remove(called, connection, group)) {
                 release(group, connection);
             }
-            return;
-        }
-        long call = idOfCall(ClientCodec.decode(routed.frame()));
-        if (group == null || group.running() == null) {
-            redirect(connection, routed.group(), call);
+        } else if (group == null || group.running() == null) {
+            redirect(connection, route.group(), request.id());
         } else {
-            forward(connection, caller, group, routed.frame());
+            forward(connection, caller, group, request.frame());
         }
     }
 
@@ -181,9 +235,30 @@ final class Clients {
     // ---- group lookup
 
     /**
+     * Authorizes a lookup. The decision depends only on the name, so a denial does not reveal whether the group exists.
+     * If too many decisions are pending, the lookup is dropped and its client retries.
+     */
+    private void onLocate(long connection, Caller caller, ClientMessage.Locate question) {
+        Caller forGroup = question.name().length() > GroupType.NAME_BYTES_MAX
+                ? Caller.ANYBODY
+                : Permission.forGroup(caller, question.name());
+        authorizer.check(
+                forGroup, "", () -> Objects.requireNonNullElse(Permission.lookupRefusal(forGroup), ""), denial -> {
+                    if (denial.isEmpty()) {
+                        respondToLookup(connection, question);
+                    } else {
+                        send(
+                                connection,
+                                new ClientMessage.Located(
+                                        question.id(), 0, List.of(), Presence.ABSENT, 0, false, denial));
+                    }
+                });
+    }
+
+    /**
      * Responds to a lookup. The local catalog may lag, so a group is reported as absent only after a linearizable read.
      */
-    private void onLocate(long connection, ClientMessage.Locate question) {
+    private void respondToLookup(long connection, ClientMessage.Locate question) {
         ClientMessage.Located known = locate(question);
         if (known.group() != 0 || question.name().length() > GroupType.NAME_BYTES_MAX) {
             send(connection, known);
@@ -223,8 +298,8 @@ final class Clients {
     }
 
     /**
-     * Builds the response to a lookup. If the group has failed, the response omits the cause, because any client may
-     * send a lookup and the cause may contain data from the state machine.
+     * Builds the response to a lookup. If the group has failed, the response omits the cause, because the cause may
+     * contain data from the state machine, and a client does not need the permission to read for a lookup.
      */
     private ClientMessage.Located locate(ClientMessage.Locate question) {
         GroupEntry entry = host.catalog().group(question.name());

@@ -175,7 +175,7 @@ final class HostTransport implements Transport {
             onClient(connection, Caller.ANYBODY, frame);
         }
 
-        /** Any client may request the list of hosts. The catalog accepts no other client requests. */
+        /** Any client may request the list of hosts. All other requests go through {@link Clients}. */
         @Override
         public void onClient(long connection, Caller caller, Bytes frame) {
             int bytes = frame.length() + FRAME_OVERHEAD_BYTES;

@@ -1,6 +1,9 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.GroupType;
+import dev.multipaxos.HostStatus;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.calls.StatusText;
 import dev.multipaxos.spi.Authorizer.Action;
@@ -22,10 +25,15 @@ import dev.multipaxos.wire.client.ClientMessage.Task;
 import dev.multipaxos.wire.client.ClientMessage.Unrouted;
 import dev.multipaxos.wire.client.GroupPage;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,13 +44,27 @@ import org.jspecify.annotations.Nullable;
 final class OperatorRequests {
     private static final int PAGE_BYTES = 512 << 10;
 
+    /** The number of catalog changes whose outcome is kept for operators to poll. */
+    private static final int CHANGES_MAX = 1_024;
+
+    /** Identifies a catalog change. Only the client that has requested the change can poll it. */
+    private record Ticket(String client, int number) {}
+
+    private final HostLoop loop;
     private final HostParts host;
+    private final HostCalls calls;
+    private final Map<Ticket, CompletableFuture<?>> changes = new HashMap<>();
+    private int lastTicket;
     private final GroupReconciler groups;
     private final Clients clients;
     private final AuthorizerCalls authorizer;
 
-    OperatorRequests(HostParts host, GroupReconciler groups, Clients clients, AuthorizerCalls authorizer) {
-        this.host = host;
+    OperatorRequests(HostLoop loop, GroupReconciler groups, Clients clients, AuthorizerCalls authorizer) {
+        this.loop = loop;
+        this.host = loop.parts();
+        this.calls = new HostCalls(loop);
+        // Tickets differ between runs of the host, so that an operator never gets the outcome of another change.
+        this.lastTicket = new SplittableRandom(host.catalogNode().identity().bootCount()).nextInt(1 << 30);
         this.groups = groups;
         this.clients = clients;
         this.authorizer = authorizer;
@@ -76,23 +98,50 @@ final class OperatorRequests {
                 host.catalogNode().gate().onBurstEnd();
             }
         };
-        if (readsNames) {
-            ifPermitted(connection, caller, request.id(), () -> catalogCopyRefusal(caller), forward);
+        if (request.task() == Task.STATUS) {
+            respondOffLoop(connection, request.id(), () -> status(caller, request.id()));
+        } else if (readsNames) {
+            ifPermitted(connection, caller, request.id(), () -> refusalForAllGroups(caller, Action.OPERATE), forward);
         } else {
             forward.run();
         }
     }
 
-    /** The catalog's state and log name every group, so copying them needs permission for every group. */
-    private @Nullable String catalogCopyRefusal(Caller caller) {
-        String refusal = Permission.refusal(caller, Action.OPERATE);
-        return refusal != null || host.catalog().groups().stream().allMatch(entry -> mayOperate(caller, entry))
-                ? refusal
-                : "copying the catalog needs the permission OPERATE for every group: denied by the authorizer of this member";
+    private void respondOffLoop(long connection, long id, Supplier<Operated> response) {
+        if (!authorizer.run(response, operated -> clients.send(connection, operated))) {
+            postpone(connection, id);
+        }
     }
 
-    private static boolean mayOperate(Caller caller, GroupEntry entry) {
-        return Permission.refusal(Permission.forGroup(caller, entry.name()), Action.OPERATE) == null;
+    /** Hosts ask each other for their status to find out whether one of them can be stopped, which is always allowed. */
+    private Operated status(Caller caller, long id) {
+        String refusal = caller.name().startsWith("node/") ? null : Permission.refusal(caller, Action.OPERATE);
+        if (refusal != null) {
+            return new Operated(id, Status.REFUSED, refusal);
+        }
+        HostStatus status = loop.status();
+        boolean showsNames = refusalForAllGroups(caller, Action.OPERATE) == null;
+        return new Operated(id, Status.OK, StatusText.write(showsNames ? status : status.withoutGroupNames()));
+    }
+
+    /**
+     * Authorizes a request that affects or reveals every group, such as a copy of the catalog.
+     *
+     * @return the reason for a denial, which names no group; null if the request is permitted
+     */
+    private @Nullable String refusalForAllGroups(Caller caller, Action action) {
+        String refusal = Permission.refusal(caller, action);
+        if (refusal != null || caller.equals(Caller.ANYBODY)) {
+            return refusal;
+        }
+        return host.catalog().groups().stream().allMatch(entry -> isPermitted(caller, action, entry))
+                ? null
+                : "this request needs the permission " + action
+                        + " for every group: denied by the authorizer of this member";
+    }
+
+    private static boolean isPermitted(Caller caller, Action action, GroupEntry entry) {
+        return Permission.refusal(Permission.forGroup(caller, entry.name()), action) == null;
     }
 
     // ---- one group
@@ -107,9 +156,7 @@ final class OperatorRequests {
         } else {
             throw new WireException("a request that names a group must be an operator request", null);
         }
-        if (named.group().length() > GroupType.NAME_BYTES_MAX) {
-            throw new WireException("a group name is longer than " + GroupType.NAME_BYTES_MAX + " bytes", null);
-        }
+        checkName(named.group());
         // The permission is checked before the name is looked up, so a denial does not reveal whether the group exists.
         Caller forGroup = Permission.forGroup(caller, named.group());
         ifPermitted(
@@ -120,6 +167,12 @@ final class OperatorRequests {
                         ? Permission.lookupRefusal(forGroup)
                         : Permission.refusal(forGroup, Action.OPERATE),
                 () -> route(connection, caller, named, id, request));
+    }
+
+    private static void checkName(String name) throws WireException {
+        if (name.length() > GroupType.NAME_BYTES_MAX) {
+            throw new WireException("a group name is longer than " + GroupType.NAME_BYTES_MAX + " bytes", null);
+        }
     }
 
     private void route(long connection, Caller caller, Named named, long id, ClientMessage request) {
@@ -156,6 +209,9 @@ final class OperatorRequests {
                                     + " is a different group: it was removed and created again, or belongs to another cluster",
                             List.of()));
         } else if (request instanceof Operate operate) {
+            if (operate.task() == Task.HAND_OVER && Placement.hostOf(operate.node()) == host.self()) {
+                loop.leaderBalancer().pin(entry.id(), loop.nowNanos());
+            }
             clients.forward(connection, caller, group, ClientCodec.head(withMemberId(operate, entry)));
         } else {
             clients.send(connection, describe(id, open, addresses));
@@ -207,10 +263,61 @@ final class OperatorRequests {
 
     // ---- the host as a whole
 
-    void onHostRequest(long connection, Caller caller, HostRequest request) {
-        if (!authorizer.run(() -> list(caller, request), response -> clients.send(connection, response))) {
-            postpone(connection, request.id());
+    void onHostRequest(long connection, Caller caller, HostRequest request) throws WireException {
+        long id = request.id();
+        String name = request.group();
+        checkName(name);
+        Supplier<@Nullable String> forGroup =
+                () -> Permission.refusal(Permission.forGroup(caller, name), Action.CHANGE_MEMBERS);
+        Supplier<@Nullable String> forAll = () -> refusalForAllGroups(caller, Action.CHANGE_MEMBERS);
+        BiConsumer<Supplier<@Nullable String>, Supplier<CompletableFuture<?>>> change = (refusal, call) ->
+                ifPermitted(connection, caller, id, refusal, () -> clients.send(connection, start(id, caller, call)));
+        switch (request.task()) {
+            case LIST_GROUPS -> respondOffLoop(connection, id, () -> list(caller, request));
+            case DRAIN ->
+                ifPermitted(connection, caller, id, () -> refusalForAllGroups(caller, Action.OPERATE), () -> {
+                    loop.leaderBalancer().drain(TimeUnit.SECONDS.toNanos(request.number()), loop.nowNanos());
+                    clients.send(connection, new Operated(id, Status.OK, ""));
+                });
+            case MOVE -> change.accept(forGroup, () -> calls.move(name, request.host(), request.number()));
+            case CANCEL_MOVE -> change.accept(forGroup, () -> calls.cancelMove(name));
+            case SET_REPLICAS -> change.accept(forGroup, () -> calls.setReplicas(name, request.number()));
+            case SPREAD -> change.accept(forAll, calls::spread);
+            case RETIRE -> change.accept(forAll, () -> calls.retire(request.host()));
+            case POLL -> clients.send(connection, poll(id, caller, request.number()));
         }
+    }
+
+    private Operated start(long id, Caller caller, Supplier<CompletableFuture<?>> call) {
+        if (changes.size() >= CHANGES_MAX) {
+            changes.values().removeIf(CompletableFuture::isDone); // Their operators have probably exited.
+        }
+        if (changes.size() >= CHANGES_MAX) {
+            return new Operated(id, Status.OVERLOADED, "too many changes are in progress");
+        }
+        lastTicket = lastTicket % Integer.MAX_VALUE + 1;
+        changes.put(new Ticket(caller.name(), lastTicket), call.get());
+        return poll(id, caller, lastTicket);
+    }
+
+    private Operated poll(long id, Caller caller, int number) {
+        Ticket ticket = new Ticket(caller.name(), number);
+        CompletableFuture<?> change = changes.get(ticket);
+        if (change == null) {
+            return new Operated(
+                    id, Status.QUERY_FAILED, "the host no longer knows the request, probably because it was restarted");
+        } else if (!change.isDone()) {
+            return new Operated(id, Status.UNKNOWN, number, host.catalog().moves(), 0, Bytes.EMPTY);
+        }
+        return change.handle((result, failure) -> {
+                    if (failure == null) {
+                        return new Operated(id, Status.OK, "");
+                    }
+                    boolean isRefused = failure instanceof PaxosException known && !known.mayHaveBeenApplied();
+                    return new Operated(
+                            id, isRefused ? Status.REFUSED : Status.QUERY_FAILED, String.valueOf(failure.getMessage()));
+                })
+                .join();
     }
 
     /** Builds a page of the groups that the caller may operate. Runs on a worker thread, and wakes no group. */
@@ -226,7 +333,7 @@ final class OperatorRequests {
         for (GroupEntry entry : host.catalog().groups()) {
             if (entry.id() <= request.number() || entry.ending()) {
                 continue;
-            } else if (!mayOperate(caller, entry)) {
+            } else if (!isPermitted(caller, Action.OPERATE, entry)) {
                 isFiltered = true;
                 continue;
             }

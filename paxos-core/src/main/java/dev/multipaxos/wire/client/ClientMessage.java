@@ -427,7 +427,21 @@ public sealed interface ClientMessage {
     /** An admin operation of a host as a whole. */
     enum HostTask {
         /** Return a {@link GroupPage} of the groups whose ids are greater than {@code number}. */
-        LIST_GROUPS
+        LIST_GROUPS,
+        /** Transfer the leadership of all groups to other hosts for {@code number} seconds; 0 ends the drain. */
+        DRAIN,
+        /** Move the replica of {@code group} from {@code host} to the host {@code number}. */
+        MOVE,
+        /** Cancel the move of {@code group}. */
+        CANCEL_MOVE,
+        /** Set the number of replicas of {@code group} to {@code number}. */
+        SET_REPLICAS,
+        /** Spread the groups evenly over the hosts. */
+        SPREAD,
+        /** Move all groups off {@code host}, and remove that host from the cluster. */
+        RETIRE,
+        /** Return the state of the change whose ticket is {@code number}. The five tasks above start such a change. While it runs, the status is {@code UNKNOWN}, {@code slot} is the ticket, and {@code bytes} is the number of moves in progress. It ends with {@code OK}, with {@code REFUSED} if it was not executed, or with {@code QUERY_FAILED} if its outcome is unknown. */
+        POLL
     }
 
     /**

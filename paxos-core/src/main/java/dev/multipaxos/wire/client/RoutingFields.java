@@ -161,6 +161,13 @@ final class RoutingFields {
     private static ClientProto.HostTask toProto(HostTask task) {
         return switch (task) {
             case LIST_GROUPS -> ClientProto.HostTask.HOST_TASK_LIST_GROUPS;
+            case DRAIN -> ClientProto.HostTask.HOST_TASK_DRAIN;
+            case MOVE -> ClientProto.HostTask.HOST_TASK_MOVE;
+            case CANCEL_MOVE -> ClientProto.HostTask.HOST_TASK_CANCEL_MOVE;
+            case SET_REPLICAS -> ClientProto.HostTask.HOST_TASK_SET_REPLICAS;
+            case SPREAD -> ClientProto.HostTask.HOST_TASK_SPREAD;
+            case RETIRE -> ClientProto.HostTask.HOST_TASK_RETIRE;
+            case POLL -> ClientProto.HostTask.HOST_TASK_POLL;
         };
     }
 }

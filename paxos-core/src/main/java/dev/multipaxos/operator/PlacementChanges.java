@@ -1,0 +1,152 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.wire.client.ClientMessage.HostRequest;
+import dev.multipaxos.wire.client.ClientMessage.HostTask;
+import dev.multipaxos.wire.client.ClientMessage.Operated;
+import dev.multipaxos.wire.client.ClientMessage.Status;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.LongConsumer;
+
+/**
+ * Changes where the groups of a host cluster run. One host makes each change on the operator's behalf, with the method
+ * of {@link dev.multipaxos.PaxosHost} or {@link dev.multipaxos.PaxosGroup} that has the same name. If the hosts have an
+ * {@link dev.multipaxos.spi.Authorizer}, the client needs {@link dev.multipaxos.spi.Authorizer.Action#CHANGE_MEMBERS}
+ * for the group, or for every group if the method takes no group.
+ *
+ * <p>Each method blocks until the change is complete. It throws {@link PaxosException.NotExecuted} if the change was
+ * refused, and {@link PaxosException.Unavailable} if no host that knows the catalog's leader responds. After {@link
+ * PaxosException.OutcomeUnknown} or an interrupt, the hosts may still complete the change.
+ */
+public final class PlacementChanges {
+    private final ClusterProbe probe;
+    private final LongConsumer progress;
+
+    PlacementChanges(ClusterProbe probe, LongConsumer progress) {
+        this.probe = probe;
+        this.progress = progress;
+    }
+
+    /**
+     * Moves a replica to another host.
+     *
+     * @param group the group's name
+     * @param from the id of the host that has the replica
+     * @param to the id of the new host
+     * @throws IOException if the thread is interrupted
+     */
+    public void move(String group, int from, int to) throws IOException {
+        run(HostTask.MOVE, Operator.checkName(group), positive("from", from), positive("to", to));
+    }
+
+    /**
+     * Cancels the move of a group.
+     *
+     * @param group the group's name
+     * @throws IOException if the thread is interrupted
+     */
+    public void cancelMove(String group) throws IOException {
+        run(HostTask.CANCEL_MOVE, Operator.checkName(group), 0, 0);
+    }
+
+    /**
+     * Changes the number of replicas of a group.
+     *
+     * @param group the group's name
+     * @param replicas the wanted number
+     * @throws IOException if the thread is interrupted
+     */
+    public void setReplicas(String group, int replicas) throws IOException {
+        run(HostTask.SET_REPLICAS, Operator.checkName(group), 0, positive("replicas", replicas));
+    }
+
+    /**
+     * Spreads the groups evenly over the hosts.
+     *
+     * @throws IOException if the thread is interrupted
+     */
+    public void spread() throws IOException {
+        run(HostTask.SPREAD, "", 0, 0);
+    }
+
+    /**
+     * Moves all groups off a host, and removes the host from the cluster. The host need not be running.
+     *
+     * @param host the id of the host
+     * @throws IOException if the thread is interrupted
+     */
+    public void retire(int host) throws IOException {
+        run(HostTask.RETIRE, "", positive("host", host), 0);
+    }
+
+    private static int positive(String name, int value) {
+        if (value <= 0) {
+            throw new IllegalArgumentException(name + " must be positive, not " + value);
+        }
+        return value;
+    }
+
+    private void run(HostTask task, String group, int host, int number) throws IOException {
+        String address = selectHost(host);
+        Operated response;
+        try {
+            response = send(address, task, group, host, number);
+            for (long moves = 0; response.status() == Status.UNKNOWN; ) {
+                if (response.bytes() != moves) {
+                    moves = response.bytes();
+                    progress.accept(moves);
+                }
+                Waits.pause(MemberRequests.RETRY_MILLIS);
+                response = send(address, HostTask.POLL, "", 0, (int) response.slot());
+            }
+        } catch (PaxosException.Unavailable e) {
+            throw unknown(String.valueOf(e.getMessage()));
+        }
+        if (response.status() == Status.QUERY_FAILED) {
+            throw unknown(address + ": " + MemberRequests.reason(response));
+        } else if (response.status() != Status.OK) {
+            throw new PaxosException.NotExecuted(MemberRequests.reason(response));
+        }
+    }
+
+    private static PaxosException unknown(String why) {
+        return new PaxosException.OutcomeUnknown(
+                "the outcome of the change is unknown, and the hosts may still complete it: " + why);
+    }
+
+    private Operated send(String address, HostTask task, String group, int host, int number) throws IOException {
+        return Waits.await(
+                probe.requests().sendToHost(address, id -> new HostRequest(id, task, group, host, number), 0));
+    }
+
+    /**
+     * {@return the address of a responding host that knows the catalog's leader} The avoided host comes last, because a
+     * host stops when it is retired.
+     */
+    private String selectHost(int avoided) throws IOException {
+        ClusterSurvey survey = probe.survey(id -> false, false);
+        if (!probe.isCatalog()) {
+            throw new PaxosException.NotExecuted("the members are standalone nodes, not hosts");
+        }
+        List<ClusterSurvey.Entry> hosts = survey.members().stream()
+                .filter(host -> !host.reachedAt().isEmpty())
+                .sorted(Comparator.comparing((ClusterSurvey.Entry host) -> host.id() == avoided)
+                        .thenComparing(host -> !host.failure().equals(ClusterProbe.NOT_REQUESTED)))
+                .toList();
+        StringBuilder failures = new StringBuilder();
+        for (ClusterSurvey.Entry host : hosts) {
+            try {
+                if (Waits.await(probe.identify(host.reachedAt())).leader() != 0) {
+                    return host.reachedAt();
+                }
+                failures.append("\n  ").append(host.reachedAt()).append(": it knows no leader of the catalog");
+            } catch (PaxosException.Unavailable e) {
+                failures.append("\n  ").append(e.getMessage());
+            }
+        }
+        throw new PaxosException.Unavailable(
+                "no change was made, because the catalog needs a majority of all hosts:" + failures);
+    }
+}

@@ -1,0 +1,190 @@
+package dev.multipaxos.tools;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.HostStatus;
+import dev.multipaxos.operator.GroupInfo;
+import dev.multipaxos.operator.GroupListing;
+import dev.multipaxos.operator.Operator;
+import dev.multipaxos.wire.PeerText;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/**
+ * The groups of a host cluster, combined from the listings of all responding hosts. No group is woken.
+ *
+ * @param rows the groups, sorted by name
+ * @param isComplete false if an authorizer has hidden any group
+ */
+record GroupTable(List<Row> rows, boolean isComplete) {
+
+    /**
+     * One group.
+     *
+     * @param info the group's entry in the most recent copy of the catalog
+     * @param replicas the status of the replicas, by host
+     * @param silent the group's hosts that did not respond
+     */
+    record Row(GroupInfo info, Map<Integer, GroupStatus> replicas, List<Integer> silent) {
+
+        /** {@return the leader's host, as reported by the most advanced replica that knows a leader; 0 if there is none} */
+        int leader() {
+            return replicas.values().stream()
+                    .filter(replica -> replica.leader() != 0)
+                    .max(Comparator.comparingLong(GroupStatus::chosenUpTo))
+                    .map(GroupStatus::leader)
+                    .orElse(0);
+        }
+
+        long chosenUpTo() {
+            return replicas.values().stream()
+                    .mapToLong(GroupStatus::chosenUpTo)
+                    .max()
+                    .orElse(0);
+        }
+
+        long lag() {
+            return replicas.values().stream()
+                    .mapToLong(GroupStatus::behindSlots)
+                    .max()
+                    .orElse(0);
+        }
+
+        /** {@return how many of the group's hosts are known to run their replica} */
+        long running() {
+            return info.hosts().stream()
+                    .map(replicas::get)
+                    .filter(replica -> replica != null
+                            && (replica.state() == GroupStatus.State.AWAKE
+                                    || replica.state() == GroupStatus.State.RESTING))
+                    .count();
+        }
+
+        /** {@return a rank for sorting; the most serious problems have the lowest rank} */
+        int rank() {
+            if (2 * running() <= info.hosts().size() || leader() == 0) {
+                return 0;
+            }
+            return problems().size() > silent.size() ? 1 : 2;
+        }
+
+        List<String> problems() {
+            List<String> problems = new ArrayList<>();
+            if (2 * running() <= info.hosts().size()) {
+                problems.add("only " + running() + " of " + info.hosts().size() + " replicas are known to run");
+            }
+            if (leader() == 0) {
+                problems.add("no leader");
+            }
+            for (int host : info.hosts()) {
+                GroupStatus replica = replicas.get(host);
+                if (silent.contains(host)) {
+                    problems.add("host " + host + " does not respond");
+                } else if (replica == null || replica.state() == GroupStatus.State.OPENING) {
+                    problems.add("not open on host " + host);
+                } else if (replica.state() == GroupStatus.State.STOPPED) {
+                    problems.add("stopped on host " + host
+                            + (replica.failure() == null
+                                    ? ""
+                                    : ": " + PeerText.oneLine(String.valueOf(replica.failure()))));
+                } else if (replica.executing().toSeconds() > 0) {
+                    problems.add("a command has been running on host " + host + " for "
+                            + replica.executing().toSeconds() + " s");
+                }
+            }
+            return problems;
+        }
+
+        String line() {
+            return PeerText.quoted(info.name()) + "  " + info.type() + "  hosts " + info.hosts()
+                    + (info.moving() ? ", moving" : "")
+                    + (leader() == 0 ? "" : "  leader " + leader()) + "  slot " + chosenUpTo()
+                    + (lag() > 0 ? ", lag " + lag() : "")
+                    + (problems().isEmpty() ? "" : "  " + String.join("; ", problems()));
+        }
+
+        void write(JsonGenerator json) throws IOException {
+            json.writeStartObject();
+            json.writeStringField("name", info.name());
+            json.writeStringField("type", info.type());
+            Output.writeNumbers(json, "hosts", info.hosts());
+            json.writeBooleanField("moving", info.moving());
+            json.writeNumberField("leader", leader());
+            json.writeNumberField("preferredLeader", info.preferred());
+            json.writeNumberField("chosenUpToSlot", chosenUpTo());
+            json.writeNumberField("lagSlots", lag());
+            Output.writeTexts(json, "problems", problems());
+            json.writeEndObject();
+        }
+    }
+
+    /** Requests the listings in parallel. Throws {@link CommandFailed} if no host provides one. */
+    static GroupTable of(Operator operator, HostSurvey hosts) {
+        Map<Integer, CompletableFuture<GroupListing>> requests = new TreeMap<>();
+        hosts.statuses()
+                .keySet()
+                .forEach(id ->
+                        requests.put(id, operator.listGroups(hosts.catalog().reached(id))));
+        List<Integer> newestFirst = hosts.statuses().values().stream()
+                .sorted(Comparator.comparingLong(
+                        status -> -status.catalog().log().executedSlot()))
+                .map(HostStatus::host)
+                .toList();
+        List<Integer> responding = new ArrayList<>();
+        Map<Integer, Map<Integer, GroupStatus>> replicas = new HashMap<>();
+        GroupListing newest = null;
+        StringBuilder failures = new StringBuilder();
+        for (int host : newestFirst) {
+            try {
+                GroupListing listing =
+                        Objects.requireNonNull(requests.get(host)).join();
+                responding.add(host);
+                newest = newest == null ? listing : newest;
+                for (GroupInfo group : listing.groups()) {
+                    if (group.replica() != null) {
+                        replicas.computeIfAbsent(group.id(), id -> new TreeMap<>())
+                                .put(host, group.replica());
+                    }
+                }
+            } catch (CompletionException e) {
+                failures.append("\n  ").append(CommandFailed.of(e).getMessage());
+            }
+        }
+        if (newest == null) {
+            hosts.catalog().answers().values().stream()
+                    .filter(answer -> answer.status() == null)
+                    .forEach(answer -> failures.append("\n  ")
+                            .append(answer.address())
+                            .append(": ")
+                            .append(answer.trouble()));
+            throw new CommandFailed(CommandFailed.UNAVAILABLE, "no host listed its groups:" + failures);
+        }
+        return new GroupTable(
+                newest.groups().stream()
+                        .sorted(Comparator.comparing(GroupInfo::name))
+                        .map(group -> new Row(
+                                group,
+                                replicas.getOrDefault(group.id(), Map.of()),
+                                group.hosts().stream()
+                                        .filter(host -> !responding.contains(host))
+                                        .toList()))
+                        .toList(),
+                newest.complete());
+    }
+
+    /** {@return the groups that have problems, the most serious first} */
+    List<Row> withProblems() {
+        return rows.stream()
+                .filter(row -> !row.problems().isEmpty())
+                .sorted(Comparator.comparingInt(Row::rank))
+                .toList();
+    }
+}

@@ -1,0 +1,206 @@
+package dev.multipaxos.tools;
+
+import static dev.multipaxos.fixtures.Cluster.await;
+import static dev.multipaxos.tools.CommandOutput.paxos;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.Timing;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.storage.StorageKeys;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the commands against real hosts. */
+class HostCommandsTest {
+    private static final GroupType<Counter, Long, Long> COUNTER =
+            GroupType.of("counter", name -> new Counter(), Codec.int64(), Codec.int64());
+
+    /** The name contains a right-to-left override, which must not reach a terminal. */
+    private static final String NAME = "a \"b\" \u00e9" + Character.toString(0x202e) + "c";
+
+    private static final String QUOTED = "\"a \\\"b\\\" \u00e9\\u202ec\"";
+
+    private final Path directory;
+    private final Path keys;
+    private final List<String> addresses = Ports.freeAddresses(3);
+    private final List<PaxosHost> hosts = new ArrayList<>();
+
+    HostCommandsTest(@TempDir Path directory) throws IOException {
+        this.directory = directory;
+        this.keys = Files.writeString(directory.resolve("keys"), "old " + "1".repeat(64) + "\n");
+    }
+
+    @AfterEach
+    void close() {
+        hosts.forEach(PaxosHost::close);
+    }
+
+    private void startHosts() {
+        Membership members = Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2));
+        for (int id = 1; id <= 3; id++) {
+            hosts.add(PaxosHost.builder()
+                    .member(id, members)
+                    .storage(FileStorage.at(directory.resolve("host-" + id), StorageKeys.file(keys))
+                            .withSegmentBytes(128 << 10))
+                    .transport(NettyTransport.tcp())
+                    .timing(Timing.defaults().withCallDeadline(Cluster.LONG))
+                    .types(COUNTER)
+                    .start());
+        }
+        await(() -> hosts.stream().allMatch(host -> host.status().catalogLeader() != 0));
+    }
+
+    private void create(String name) {
+        hosts.get(0)
+                .create(COUNTER, name)
+                .thenCompose(group -> group.propose(1L))
+                .join();
+    }
+
+    private CommandOutput run(String... words) {
+        return paxos(Stream.concat(Stream.of(words), Stream.of("--at", addresses.get(0), "--timeout", "60"))
+                .toArray(String[]::new));
+    }
+
+    private String succeed(String... words) {
+        CommandOutput result = run(words);
+        assertThat(result.code()).as(result.out() + result.err()).isZero();
+        return result.out();
+    }
+
+    /** Repeats a command until it exits with code 0, because the hosts may need time to catch up. */
+    private String eventually(String... words) {
+        String[] out = new String[1];
+        await(() -> {
+            CommandOutput result = run(words);
+            out[0] = result.out();
+            return result.code() == 0;
+        });
+        return out[0];
+    }
+
+    private void assertFails(int code, String message, String... words) {
+        CommandOutput result = run(words);
+        assertThat(result.out() + result.err()).contains(message);
+        assertThat(result.code()).isEqualTo(code);
+    }
+
+    private int leaderOf(String name) {
+        return hosts.get(0).groups().stream()
+                .filter(group -> group.name().equals(name))
+                .mapToInt(GroupStatus::leader)
+                .sum();
+    }
+
+    @Test
+    void status_snapshot_and_key_rotation_cover_the_hosts_and_their_groups() throws IOException {
+        startHosts();
+        create(NAME);
+        create("7");
+        hosts.get(0).create(COUNTER, "unused").join();
+
+        assertThat(eventually("status")).contains("1  " + addresses.get(0) + "  groups 3, leading ", "catalog: leads");
+        assertThat(eventually("status", "--json"))
+                .contains("\"groups\":3", "\"whole\":true", "\"groupsWithProblems\":[]");
+        assertThat(eventually("status", "--groups").lines())
+                .hasSize(3)
+                .anyMatch(line -> line.startsWith(QUOTED + "  counter  hosts [1, 2, 3]  leader "));
+        assertThat(eventually("status", "--group", NAME)).contains("leads", "follows", addresses.get(2));
+        assertThat(eventually("status", "--group", "7", "--json"))
+                .startsWith("{\"group\":\"7\",\"members\":[{\"id\":1,");
+        assertThat(succeed("members").lines()).hasSize(3);
+        assertThat(succeed("snapshot", "2", "--group", NAME))
+                .startsWith("host 2 has a snapshot of group " + QUOTED + " up to slot");
+        assertThat(succeed("snapshot", "2", "--group", "unused")).startsWith("host 2 has a snapshot");
+        assertThat(succeed("snapshot").lines())
+                .hasSize(3)
+                .allMatch(line -> line.endsWith("has snapshots of the catalog and of 3 groups"));
+
+        Files.writeString(keys, "new " + "2".repeat(64) + "\n", StandardOpenOption.APPEND);
+        assertThat(succeed("rotate-keys", "2")).contains("all files are encrypted with key 'new'");
+
+        assertFails(1, "there is no group named \"bo\\u000ab\"", "status", "--group", "bo\nb");
+        assertFails(2, "is not a group", "status", "--group", "x".repeat(256));
+        assertFails(2, "omit --group", "safe-to-stop", "--group", "7");
+        assertFails(2, "members retire", "members", "remove", "3");
+        assertFails(2, "only the catalog changes", "members", "add", "4", "--group", "7");
+
+        assertThat(eventually("safe-to-stop")).startsWith("safe to stop one more of the members [1, 2, 3]");
+        assertFails(1, "NOT SAFE", "safe-to-stop", "1,2");
+        hosts.get(0).create(COUNTER, "single", 1).join();
+        await(() -> run("safe-to-stop").out().contains("would lose their majority"));
+
+        hosts.get(0)
+                .group(COUNTER, "7")
+                .propose(-1L)
+                .handle((sum, failure) -> 0)
+                .join();
+        await(() -> run("status").out().contains("\"7\"  counter  hosts [1, 2, 3]"));
+        assertFails(1, "the counter cannot be decremented", "status");
+        assertFails(1, "no snapshot of \"7\": a failure has stopped the group on host 1", "snapshot", "1");
+        hosts.get(2).close();
+        assertFails(1, "host 3 does not respond", "status", "--groups");
+    }
+
+    @Test
+    void transferred_leadership_stays_and_a_host_can_be_retired() {
+        startHosts();
+        IntStream.range(0, 6).forEach(i -> create("g" + i));
+        hosts.get(0).group(COUNTER, "g0").prefer(1).join();
+        hosts.get(0).group(COUNTER, "g1").prefer(1).join();
+        hosts.get(0).group(COUNTER, "g2").prefer(3).join();
+        await(() -> leaderOf("g0") == 1 && leaderOf("g1") == 1 && leaderOf("g2") == 3);
+
+        // Both groups lose their preferred leader, but only g1 is then released, so only g1 may return.
+        assertThat(eventually("transfer", "2", "--group", "g0")).contains("host 2 is the leader of group \"g0\"");
+        assertThat(eventually("transfer", "--from", "3")).contains("host 3 leads no group");
+        hosts.get(0).group(COUNTER, "g1").prefer(2).join();
+        await(() -> leaderOf("g1") == 2);
+        hosts.get(0).group(COUNTER, "g1").prefer(1).join();
+        await(() -> leaderOf("g1") == 1);
+        assertThat(leaderOf("g0")).isEqualTo(2);
+        assertThat(hosts.get(2).status().leading()).isZero();
+        succeed("transfer", "--from", "3", "--for", "0");
+        await(() -> leaderOf("g2") == 3);
+        assertFails(1, "host 9 has no replica of group \"g0\"", "transfer", "9", "--group", "g0");
+
+        assertFails(2, "specify --group", "members", "move", "1", "2");
+        assertFails(1, "there is no host 9", "members", "retire", "9");
+        assertThat(succeed("members", "move", "2", "2", "--group", "g3")).startsWith("done");
+        assertThat(eventually("status", "--group", "g3"))
+                .contains("2  " + addresses.get(1))
+                .doesNotContain("10002");
+        // CATALOG
+        succeed("members", "spread");
+    }
+
+    @Test
+    void options_for_hosts_are_rejected_for_nodes() {
+        try (Cluster nodes = new Cluster(1).overTcp().startAll()) {
+            for (String line :
+                    List.of("status --group alice", "status --groups", "transfer --from 1", "members retire 1")) {
+                CommandOutput result = paxos((line + " --timeout 60 --at " + nodes.address(1)).split(" ", -1));
+                assertThat(result.err()).as(line).contains("standalone nodes");
+                assertThat(result.code()).isEqualTo(CommandFailed.USAGE);
+            }
+        }
+    }
+}
