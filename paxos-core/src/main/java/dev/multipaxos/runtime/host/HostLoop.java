@@ -97,7 +97,7 @@ final class HostLoop implements Job, HostMonitor.Source {
         this.tickScheduler = new TickScheduler(parts.time(), parts.timing());
         this.groupReconciler = new GroupReconciler(this, parts);
         this.catalog = new CatalogDriver(this, parts);
-        this.clients = new Clients(parts, groupReconciler);
+        this.clients = new Clients(this, groupReconciler);
         this.leaderBalancer = new LeaderBalancer(parts, peers);
         this.monitor = new HostMonitor(
                 this,
@@ -322,6 +322,10 @@ final class HostLoop implements Job, HostMonitor.Source {
 
     CatalogDriver catalog() {
         return catalog;
+    }
+
+    LeaderBalancer leaderBalancer() {
+        return leaderBalancer;
     }
 
     Clients clients() {
