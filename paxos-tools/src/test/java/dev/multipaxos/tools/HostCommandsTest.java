@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
+import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.Timing;
@@ -40,7 +41,7 @@ class HostCommandsTest {
 
     private final Path directory;
     private final Path keys;
-    private final List<String> addresses = Ports.freeAddresses(3);
+    private final List<String> addresses = Ports.freeAddresses(4);
     private final List<PaxosHost> hosts = new ArrayList<>();
 
     HostCommandsTest(@TempDir Path directory) throws IOException {
@@ -53,17 +54,19 @@ class HostCommandsTest {
         hosts.forEach(PaxosHost::close);
     }
 
+    private PaxosHost.Builder builder(int id) {
+        return PaxosHost.builder()
+                .storage(FileStorage.at(directory.resolve("host-" + id), StorageKeys.file(keys))
+                        .withSegmentBytes(128 << 10))
+                .transport(NettyTransport.tcp())
+                .timing(Timing.defaults().withCallDeadline(Cluster.LONG))
+                .types(COUNTER);
+    }
+
     private void startHosts() {
         Membership members = Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2));
         for (int id = 1; id <= 3; id++) {
-            hosts.add(PaxosHost.builder()
-                    .member(id, members)
-                    .storage(FileStorage.at(directory.resolve("host-" + id), StorageKeys.file(keys))
-                            .withSegmentBytes(128 << 10))
-                    .transport(NettyTransport.tcp())
-                    .timing(Timing.defaults().withCallDeadline(Cluster.LONG))
-                    .types(COUNTER)
-                    .start());
+            hosts.add(builder(id).member(id, members).start());
         }
         await(() -> hosts.stream().allMatch(host -> host.status().catalogLeader() != 0));
     }
@@ -188,8 +191,20 @@ class HostCommandsTest {
         assertThat(eventually("status", "--group", "g3"))
                 .contains("2  " + addresses.get(1))
                 .doesNotContain("10002");
-        // CATALOG
+        assertFails(1, "must be between 1 and", "members", "replicas", "1000", "--group", "g4");
+        eventually("members", "replicas", "2", "--group", "g4");
+        assertThat(succeed("members", "--group", "g4").lines()).hasSize(2);
+        succeed("members", "cancel", "--group", "g4");
         succeed("members", "spread");
+
+        hosts.add(builder(4)
+                .join(new Member(4, addresses.get(3)), addresses.get(0))
+                .start());
+        await(() -> hosts.get(0).status().hosts().contains(4)
+                && hosts.get(0).status().inTouch().contains(4));
+        hosts.get(2).close();
+        assertThat(eventually("members", "retire", "3")).startsWith("done: host 3 is retired");
+        assertThat(eventually("status", "--groups")).contains("hosts [1, 2, 4]").doesNotContain("3]");
     }
 
     @Test

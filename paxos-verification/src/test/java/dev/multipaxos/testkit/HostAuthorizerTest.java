@@ -101,6 +101,29 @@ class HostAuthorizerTest {
     }
 
     @Test
+    void the_documented_authorizer_separates_tenants_and_a_lambda_ignores_the_group() {
+        Authorizer tenants = new Authorizer() {
+            @Override
+            public boolean permits(String client, Action action) {
+                return client.equals("admin");
+            }
+
+            @Override
+            public boolean permits(String client, Action action, String group) {
+                return client.equals("admin") || (action != Action.CHANGE_MEMBERS && group.startsWith(client + "/"));
+            }
+        };
+        Authorizer readers = (client, action) -> action == Authorizer.Action.READ;
+
+        assertThat(tenants.permits("acme", Authorizer.Action.READ, "acme/orders"))
+                .isTrue();
+        assertThat(tenants.permits("acme", Authorizer.Action.READ, "acme2/orders"))
+                .isFalse();
+        assertThat(readers.permits("acme", Authorizer.Action.READ, "any")).isTrue();
+        assertThat(readers.permits("acme", Authorizer.Action.PROPOSE, "any")).isFalse();
+    }
+
+    @Test
     void commands_and_queries_are_authorized_for_their_group() {
         rule = (action, group) -> group.equals("open") || action == Authorizer.Action.READ;
         try (HostClient client =

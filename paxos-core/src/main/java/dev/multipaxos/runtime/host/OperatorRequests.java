@@ -296,7 +296,11 @@ final class OperatorRequests {
             return new Operated(id, Status.OVERLOADED, "too many changes are in progress");
         }
         lastTicket = lastTicket % Integer.MAX_VALUE + 1;
-        changes.put(new Ticket(caller.name(), lastTicket), call.get());
+        try {
+            changes.put(new Ticket(caller.name(), lastTicket), call.get());
+        } catch (IllegalArgumentException e) {
+            return new Operated(id, Status.REFUSED, String.valueOf(e.getMessage()));
+        }
         return poll(id, caller, lastTicket);
     }
 
