@@ -132,10 +132,10 @@ class HostCommandsTest {
         assertThat(succeed("members").lines()).hasSize(3);
         assertThat(succeed("snapshot", "2", "--group", NAME))
                 .startsWith("host 2 has a snapshot of group " + QUOTED + " up to slot");
-        assertThat(succeed("snapshot", "2", "--group", "unused")).startsWith("host 2 has a snapshot");
+        assertFails(1, "no command has been executed yet", "snapshot", "2", "--group", "unused");
         assertThat(succeed("snapshot").lines())
                 .hasSize(3)
-                .allMatch(line -> line.endsWith("has snapshots of the catalog and of 3 groups"));
+                .allMatch(line -> line.endsWith("has snapshots of the catalog and of 2 groups"));
 
         Files.writeString(keys, "new " + "2".repeat(64) + "\n", StandardOpenOption.APPEND);
         assertThat(succeed("rotate-keys", "2")).contains("all files are encrypted with key 'new'");

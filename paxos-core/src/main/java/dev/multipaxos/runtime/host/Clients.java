@@ -142,14 +142,14 @@ final class Clients {
         }
     }
 
-    /** Passes a request to the group, or redirects the client if the group is null or not running. */
+    /** Passes a request to the group, or redirects the client if the group is null or cannot serve clients here. */
     private void deliver(Route route, Caller caller, @Nullable HostedGroup<?, ?, ?> group, Request request) {
         long connection = route.connection();
         if (request.frame().length() == 0) {
             if (group != null && remove(called, connection, group)) {
                 release(group, connection);
             }
-        } else if (group == null || group.running() == null) {
+        } else if (group == null || group.running() == null || host.settings().isWitness()) {
             redirect(connection, route.group(), request.id());
         } else {
             forward(connection, caller, group, request.frame());
@@ -306,7 +306,7 @@ final class Clients {
         if (entry == null || entry.ending()) {
             return new ClientMessage.Located(question.id(), 0, List.of(), Presence.ABSENT, 0, false);
         }
-        HostedGroup<?, ?, ?> group = groupReconciler.get(entry.id());
+        HostedGroup<?, ?, ?> group = host.settings().isWitness() ? null : groupReconciler.get(entry.id());
         var open = group == null ? null : group.running();
         if (group == null || open == null) {
             Presence presence = group == null || group.failure() == null ? Presence.ABSENT : Presence.STOPPED;

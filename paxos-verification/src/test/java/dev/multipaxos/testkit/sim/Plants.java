@@ -52,6 +52,7 @@ final class Plants {
                     HostMutants.rest(),
                     HostMutants.sharing(),
                     HostMutants.journal(),
+                    PermissionMutants.all(),
                     RangeMutants.commits(),
                     RangeMutants.reads(),
                     RangeMutants.transfers(),
