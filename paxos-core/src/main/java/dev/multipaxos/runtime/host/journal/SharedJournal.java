@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.spi.DiskSpace;
@@ -40,6 +41,7 @@ public final class SharedJournal {
     private final AtomicLong damagedUpTo = new AtomicLong();
     private final List<Runnable> awaiting = new ArrayList<>(); // Actions that wait for the next fsync.
     private DurableStorage.@Nullable Identity identity;
+    private @Nullable Meters meters;
     private boolean unsynced;
     private boolean hasRolled;
     private volatile long position;
@@ -78,6 +80,11 @@ public final class SharedJournal {
         storage.replay(replay);
         position = storage.durablePosition();
         replay.finish();
+    }
+
+    /** Reports the fsyncs to the given meters. Call this before the storage thread starts. */
+    public void measureBy(Meters by) {
+        meters = by;
     }
 
     // ---- any thread
@@ -198,7 +205,12 @@ public final class SharedJournal {
 
     void sync() throws StorageException {
         if (unsynced) {
+            Meters by = meters;
+            Meters.Begun begun = by == null ? null : by.force();
             storage.sync();
+            if (by != null) {
+                by.forced(begun);
+            }
             unsynced = false;
             position = storage.durablePosition();
         }
