@@ -28,6 +28,12 @@ module dev.multipaxos {
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.group to
             dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.host to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.host.catalog to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.host.journal to
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.loop to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.node to
@@ -38,6 +44,7 @@ module dev.multipaxos {
             dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.wire.catalog to
+            dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.wire.client to
             dev.multipaxos.testkit,

@@ -7,6 +7,7 @@ import dev.multipaxos.testkit.sim.SimulationConfig;
 import dev.multipaxos.testkit.sim.Violation;
 import dev.multipaxos.testkit.sim.Workload;
 import java.io.PrintStream;
+import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -46,7 +47,24 @@ public final class ClusterSimulation {
      * @throws IllegalArgumentException if the range is invalid
      */
     public ClusterSimulation nodes(int fewest, int most) {
-        config = new SimulationConfig(fewest, most, config.faults());
+        return reset(fewest, most, config.faults());
+    }
+
+    /**
+     * Simulates hosts that run many groups, instead of one group of standalone nodes. See {@link SimulationConfig#withGroups}.
+     *
+     * @param fewest the minimum number of groups, at least 1
+     * @param most the maximum number of groups, at most 10,000
+     * @return this
+     * @throws IllegalArgumentException if the range is invalid
+     */
+    public ClusterSimulation groups(int fewest, int most) {
+        config = config.withGroups(fewest, most);
+        return this;
+    }
+
+    private ClusterSimulation reset(int fewest, int most, Collection<Fault> faults) {
+        config = new SimulationConfig(fewest, most, faults).withGroups(config.groupsMin(), config.groupsMax());
         return this;
     }
 
@@ -58,8 +76,7 @@ public final class ClusterSimulation {
      * @return this
      */
     public ClusterSimulation faults(Fault... faults) {
-        config = new SimulationConfig(config.sizeMin(), config.sizeMax(), Set.of(faults));
-        return this;
+        return reset(config.sizeMin(), config.sizeMax(), Set.of(faults));
     }
 
     /**
@@ -72,8 +89,7 @@ public final class ClusterSimulation {
         Set<Fault> left = EnumSet.noneOf(Fault.class);
         left.addAll(config.faults());
         List.of(faults).forEach(left::remove);
-        config = new SimulationConfig(config.sizeMin(), config.sizeMax(), left);
-        return this;
+        return reset(config.sizeMin(), config.sizeMax(), left);
     }
 
     /**
@@ -98,8 +114,19 @@ public final class ClusterSimulation {
      *     replay the run
      */
     public Result run(Workload<?, ?> workload) {
+        return run(List.of(workload));
+    }
+
+    /**
+     * Runs the simulation with several types of {@link #groups} on the same hosts.
+     *
+     * @param workloads one workload for each group type
+     * @return the result of the run
+     * @throws Violation if an invariant was violated, as for {@link #run(Workload)}
+     */
+    public Result run(List<? extends Workload<?, ?>> workloads) {
         hasRun = true;
-        Simulation simulation = new Simulation(seed, config, workload);
+        Simulation simulation = new Simulation(seed, config, workloads);
         if (replay == null) {
             return simulation.run(events);
         }

@@ -20,12 +20,12 @@ final class AgedReads {
 
     private static final int AGE_TICKS_MAX = 100;
 
-    private final Simulation simulation;
+    private final NodeSimulation simulation;
     private final InvariantChecker invariantChecker;
     private final SplittableRandom random;
     private final TreeMap<Long, Long> executed = new TreeMap<>(); // the highest slot executed on any node, by time
 
-    AgedReads(Simulation simulation, InvariantChecker invariantChecker, SplittableRandom random) {
+    AgedReads(NodeSimulation simulation, InvariantChecker invariantChecker, SplittableRandom random) {
         this.simulation = simulation;
         this.invariantChecker = invariantChecker;
         this.random = random;

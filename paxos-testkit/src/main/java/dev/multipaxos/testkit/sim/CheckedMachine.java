@@ -75,7 +75,9 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     /** {@return a description of the owning node, for messages} */
     private String describeNode() {
-        return "node " + node + (life == 1 ? "" : " in incarnation " + life)
+        return (workload.group().isEmpty() ? "node " : "host ")
+                + node
+                + (life == 1 ? "" : " in incarnation " + life)
                 + (restoredAt == 0 ? "" : " (restored from its snapshot of slot " + restoredAt + ")")
                 + (openedAt <= 0 || restoredAt > 0 ? "" : " (its store held slot " + openedAt + ")");
     }

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
@@ -19,9 +20,8 @@ final class Clients {
 
     private static final int QUERIES = 4; // one in this many calls is a query
     private static final long GRACE_MICROS = 100_000; // deadlines are only checked periodically
-    private static final int FIRST_REMOTE = 101; // lower client ids belong to members
 
-    private final Simulation simulation;
+    private final NodeSimulation simulation;
     private final Swarm swarm;
     private final SplittableRandom random;
     private final InvariantChecker invariantChecker;
@@ -35,7 +35,7 @@ final class Clients {
     record Open(SimulatedNode node, int life, long id, long dueMicros, CompletableFuture<@Nullable Void> ended) {}
 
     Clients(
-            Simulation simulation,
+            NodeSimulation simulation,
             Swarm swarm,
             SplittableRandom random,
             InvariantChecker invariantChecker,
@@ -50,7 +50,7 @@ final class Clients {
                 new SplittableRandom(swarm.parameters().jitterSeed()));
         this.callsMax = callsMax;
         for (int i = 0; i < swarm.remoteClients(); i++) {
-            remote.add(new RemoteClient(simulation, swarm, random.split(), invariantChecker, FIRST_REMOTE + i));
+            remote.add(new Remote(random.split(), RemoteClient.FIRST_ID + i));
         }
     }
 
@@ -217,5 +217,44 @@ final class Clients {
     List<Open> open() {
         calls.removeIf(call -> call.node.life() != call.life || call.ended.isDone());
         return calls;
+    }
+
+    /** A client that is not a member. */
+    private final class Remote extends RemoteClient {
+        Remote(SplittableRandom random, int name) {
+            super(
+                    simulation,
+                    simulation.load(),
+                    new Pace(
+                            4 * swarm.proposalMicros(),
+                            4L * swarm.parameters().electionTicks() * Swarm.TICK_MICROS,
+                            swarm.sessions().window()),
+                    random,
+                    name);
+        }
+
+        @Override
+        boolean mayAsk() {
+            return Clients.this.mayAsk();
+        }
+
+        @Override
+        void asked(Load.Call call, boolean isRead) {
+            if (isRead) {
+                invariantChecker.askedToRead(call.id());
+            } else {
+                invariantChecker.asked(call.id(), call.command());
+            }
+        }
+
+        @Override
+        Consistency consistency(long frame) {
+            return swarm.consistency(frame);
+        }
+
+        @Override
+        int hostedGroup() {
+            return 0;
+        }
     }
 }

@@ -17,7 +17,7 @@ final class ConfigText {
 
     private static final String POSSIBLE = "valid settings are nodes=3 or nodes=3..5 (1 to " + SimulationConfig.SIZE_MAX
             + "), faults=LOSS+KILL, faults=-LOSS-KILL, faults=none, faults=all, force=LOSS, without=LOSS,"
-            + " skip=1+4..9, commands=100, unbounded=8, newcomers=4";
+            + " skip=1+4..9, commands=100, unbounded=8, newcomers=4, groups=1..6";
 
     private static final String DEFAULT = "default";
     private static final String NONE = "none";
@@ -50,6 +50,10 @@ final class ConfigText {
             case "nodes" -> {
                 long[] range = range(key, value, SimulationConfig.SIZE_MAX);
                 yield config.withSize((int) range[0], (int) range[1]);
+            }
+            case "groups" -> {
+                long[] range = range(key, value, SimulationConfig.GROUPS_MAX);
+                yield config.withGroups((int) range[0], (int) range[1]);
             }
             case "faults" -> config.withFaults(drawable(value));
             case "force" -> config.withForced(faults(value));
@@ -132,6 +136,9 @@ final class ConfigText {
                     + (config.sizeMin() == config.sizeMax()
                             ? config.sizeMin()
                             : config.sizeMin() + ".." + config.sizeMax()));
+        }
+        if (config.hasHosts()) {
+            settings.add("groups=" + range(config.groupsMin(), config.groupsMax()));
         }
         if (!config.faults().equals(usual.faults())) {
             settings.add("faults=" + drawable(config.faults()));

@@ -15,8 +15,15 @@ public final class Coverage {
     private final long[] faults = new long[Fault.values().length];
     private final long[] situations = new long[Situation.values().length];
 
+    private boolean isOfHosts;
+
     /** Creates an instance in which all counts are zero. */
     public Coverage() {}
+
+    /** Selects the coverage points of hosts instead of those of standalone nodes. */
+    void countForHosts() {
+        isOfHosts = true;
+    }
 
     void hit(Fault fault) {
         faults[fault.ordinal()]++;
@@ -32,6 +39,7 @@ public final class Coverage {
      * @param other the coverage of the other run
      */
     public void add(Coverage other) {
+        isOfHosts |= other.isOfHosts;
         for (int i = 0; i < faults.length; i++) {
             faults[i] += other.faults[i];
         }
@@ -62,19 +70,21 @@ public final class Coverage {
 
     /** {@return the number of coverage points that the default configuration can reach} */
     public static int points() {
-        return SimulationConfig.DEFAULT.faults().size() + Situation.values().length;
+        return new Coverage().missing().size();
     }
 
-    /** {@return the names of the coverage points that were never reached, with faults listed before situations} */
+    /**
+     * {@return the names of the coverage points that were never reached, with faults listed before situations} Standalone nodes and hosts have different coverage points.
+     */
     public List<String> missing() {
         List<String> missing = new ArrayList<>();
         for (Fault fault : SimulationConfig.DEFAULT.faults()) {
-            if (count(fault) == 0) {
+            if (count(fault) == 0 && !(isOfHosts ? fault.needsNodes() : fault.needsHosts())) {
                 missing.add(fault.name());
             }
         }
         for (Situation situation : Situation.values()) {
-            if (count(situation) == 0) {
+            if (count(situation) == 0 && situation.needsHosts() == isOfHosts) {
                 missing.add(situation.name());
             }
         }
@@ -95,6 +105,9 @@ public final class Coverage {
 
     @Override
     public String toString() {
-        return points() - missing().size() + " of " + points() + " points hit";
+        Coverage none = new Coverage();
+        none.isOfHosts = isOfHosts;
+        int points = none.missing().size();
+        return points - missing().size() + " of " + points + " points hit";
     }
 }

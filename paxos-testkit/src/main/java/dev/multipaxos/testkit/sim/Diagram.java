@@ -122,7 +122,8 @@ final class Diagram {
         for (Step step : steps) {
             if (step instanceof Step.Sent sent) {
                 Message message = sent.message();
-                if (message.equals(last.put(List.of(sent.from(), sent.to(), message.getClass()), message))) {
+                if (message.equals(
+                        last.put(List.of(sent.from(), sent.to(), sent.group(), message.getClass()), message))) {
                     repeats.add(sent.flight());
                     if (kind(message).equals("beat")) {
                         quietFlights.add(sent.flight());
@@ -273,7 +274,7 @@ final class Diagram {
         String kind = kind(arrived.message());
         double to = x(arrived.to());
         double side = Math.signum(x(arrived.from()) - to);
-        String words = MessageText.full(arrived.message());
+        String words = arrived.prefix() + MessageText.full(arrived.message());
         if (origin == null) {
             arrows.arrow(kind + " before", to + side * 0.4 * column, y - ROW * 0.7, to, y, words);
         } else {
@@ -281,7 +282,11 @@ final class Diagram {
             arrows.arrow(kind + again, x(arrived.from()), origin.y(), to, y, words);
         }
         lines[arrived.to()].actsAt(y);
-        label(kind, to, side, (arrived.again() ? "again: " : "") + MessageText.brief(arrived.message()));
+        label(
+                kind,
+                to,
+                side,
+                (arrived.again() ? "again: " : "") + arrived.prefix() + MessageText.brief(arrived.message()));
     }
 
     /** Writes a label below the arrowhead, on the sender's side. */
@@ -295,7 +300,7 @@ final class Diagram {
         double from = x(lost.from());
         double side = Math.signum(x(lost.to()) - from);
         String kind = kind(lost.message());
-        String words = MessageText.brief(lost.message()) + ": " + lost.why();
+        String words = lost.prefix() + MessageText.brief(lost.message()) + ": " + lost.why();
         if (origin == null || origin.sent().event() == lost.event()) {
             double end = from + side * 0.2 * column;
             front.line("stub", from, y - ROW * 0.4, end, y).cross("lost", end, y);

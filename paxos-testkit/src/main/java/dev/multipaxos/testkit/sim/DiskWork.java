@@ -12,12 +12,12 @@ final class DiskWork {
         void run() throws StorageException;
     }
 
-    private final Simulation simulation;
+    private final NodeSimulation simulation;
     private final SimulatedNode node;
     private final SimulatedDisk disk;
     private @Nullable Runnable atNextVote; // a scheduled corruption of the disk
 
-    DiskWork(Simulation simulation, SimulatedNode node, SimulatedDisk disk) {
+    DiskWork(NodeSimulation simulation, SimulatedNode node, SimulatedDisk disk) {
         this.simulation = simulation;
         this.node = node;
         this.disk = disk;

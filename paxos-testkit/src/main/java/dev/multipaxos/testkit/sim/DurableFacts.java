@@ -242,6 +242,11 @@ final class DurableFacts {
         return slot <= upTo ? slot : 0;
     }
 
+    /** Sets the incarnation of a member on a host, whose recovery is not reported to this class. */
+    void isInLife(int life) {
+        lives = life;
+    }
+
     int lives() {
         return lives;
     }

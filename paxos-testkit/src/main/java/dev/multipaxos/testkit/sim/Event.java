@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *     0 if the event is valid during any run
  * @param detail a number that is included in the trace
  */
-record Event(long time, long sequence, Kind kind, @Nullable SimulatedNode node, int life, long detail, Runnable action)
+record Event(
+        long time, long sequence, Kind kind, @Nullable SimulatedProcess node, int life, long detail, Runnable action)
         implements Comparable<Event> {
 
     enum Kind {

@@ -113,7 +113,7 @@ final class Exploration {
         choices += result.choices();
         elections += result.elections();
         crashes += result.crashes();
-        traceHashes += Simulation.mix(result.traceHash(), result.seed(), result.events());
+        traceHashes += SimulatedCluster.mix(result.traceHash(), result.seed(), result.events());
         coverage.add(result.coverage());
     }
 

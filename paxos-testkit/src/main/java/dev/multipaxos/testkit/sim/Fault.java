@@ -98,9 +98,11 @@ public enum Fault {
      * A node restarts with the next application version and accepts larger commands. This is a change, not a failure.
      */
     UPGRADES,
-    /** The leader periodically transfers leadership to another member. */
+    /** The leader periodically transfers leadership to another member. On hosts, a preferred leader is set. */
     HAND_OVER,
-    /** Nodes join, and members are added, removed and replaced. This is not a failure. */
+    /**
+     * Nodes join, and members are added, removed and replaced. On hosts, new hosts join, and the groups are spread over them. This is not a failure.
+     */
     NEW_MEMBERS,
     /** The last initial member is a witness. This is not a failure. */
     WITNESS,
@@ -120,7 +122,37 @@ public enum Fault {
      * A joining node runs an earlier library version and holds the state of another cluster. It announces that state
      * and offers it to other nodes. No node may accept that state.
      */
-    FOREIGN_JOINER;
+    FOREIGN_JOINER,
+    /** The connections to a running host are closed, and its peers reconnect. Only for hosts. */
+    CLOSED_CONNECTIONS,
+    /** One thread of a host stalls, while its other threads continue. Only for hosts. */
+    STALLED_THREAD,
+    /** A group stops on one host as if its state machine had thrown, until the host restarts. Only for hosts. */
+    STOPPED_GROUP,
+    /** A group is removed, and is later created again with the same name. Only for hosts. */
+    REMOVE_GROUP,
+    /** A group's replica is moved to another host, or is deleted and rebuilt on its host. Only for hosts. */
+    MOVE_GROUP,
+    /** A host is retired, and its replicas move to other hosts. Only for hosts. */
+    RETIRE_HOST;
+
+    /** {@return whether this fault does not exist for standalone nodes} */
+    boolean needsHosts() {
+        return compareTo(CLOSED_CONNECTIONS) >= 0;
+    }
+
+    /** {@return whether this fault does not exist for hosts} */
+    boolean needsNodes() {
+        return switch (this) {
+            case LEADER_UNTOLD, LATE_GRANTS, LATE_VOTER, WIPED_DISK, OLD_DISK, TWIN, UPGRADES, WITNESS, ZONES -> true;
+            default -> isForeign();
+        };
+    }
+
+    /** {@return whether this fault affects single frames} */
+    boolean affectsFrames() {
+        return this == LOSS || this == DUPLICATION || this == REORDERING || this == FLIPPED_BYTES;
+    }
 
     /** {@return whether this fault introduces the state of another cluster} */
     boolean isForeign() {

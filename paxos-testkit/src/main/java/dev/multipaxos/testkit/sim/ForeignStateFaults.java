@@ -35,11 +35,11 @@ final class ForeignStateFaults {
     private static final long JOINER_STORAGE = 0x0ddba11;
     private static final int JOINER_ROUNDS = 8;
 
-    private final Simulation simulation;
+    private final NodeSimulation simulation;
     private final Swarm swarm;
     private final int joinerId;
 
-    ForeignStateFaults(Simulation simulation, Swarm swarm) {
+    ForeignStateFaults(NodeSimulation simulation, Swarm swarm) {
         this.simulation = simulation;
         this.swarm = swarm;
         this.joinerId = swarm.nodes() + 1;
@@ -194,13 +194,15 @@ final class ForeignStateFaults {
         long next = node.replica().chosenUpTo() + 1;
         if (random.nextInt(3) == 0) {
             ControlMessage offer = new ControlMessage.SnapshotOffer(new ControlMessage.SnapshotId(progress, 1_000, 1));
-            node.receive(joinerId, SimulatedTransport.frame(PeerCodec.head(envelope, offer), PeerCodec.body(offer)));
+            node.receive(
+                    joinerId, SimulatedTransport.frame(PeerCodec.head(envelope, offer), PeerCodec.body(offer)), false);
             return;
         }
         Message message = random.nextBoolean()
                 ? new Message.PreVote(new Ballot(1, joinerId), progress)
                 : new Message.CatchUpReply(next, List.of(opening(node, random)), progress, false);
-        node.receive(joinerId, SimulatedTransport.frame(PeerCodec.head(envelope, message), PeerCodec.body(message)));
+        node.receive(
+                joinerId, SimulatedTransport.frame(PeerCodec.head(envelope, message), PeerCodec.body(message)), false);
     }
 
     /** Checks that the node does not consider a slot chosen unless some member has voted in that slot. */

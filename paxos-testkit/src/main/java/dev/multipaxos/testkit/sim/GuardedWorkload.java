@@ -1,5 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.multipaxos.Codec;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Snapshot;
@@ -12,8 +14,10 @@ import java.io.ByteArrayOutputStream;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,18 +28,36 @@ import org.jspecify.annotations.Nullable;
  */
 final class GuardedWorkload<C, R extends @Nullable Object> {
 
+    /**
+     * The surroundings of a group on hosts.
+     *
+     * @param group the group's name
+     * @param places the resources that all groups share
+     * @param machines the state machines that have been created for any group, by identity
+     * @param found receives each error
+     */
+    record Hosted(String group, Places places, Set<Object> machines, Consumer<AssertionError> found) {}
+
     private final Workload<C, R> workload;
     private final Codec<C> commands;
     private final Codec<R> answers;
     private final boolean canonical;
-    private final Places places = new Places();
+    private final Places places;
+    private final @Nullable Hosted hosted;
     private @Nullable AssertionError found;
 
-    GuardedWorkload(Workload<C, R> workload) {
+    GuardedWorkload(Workload<C, R> workload, @Nullable Hosted hosted) {
+        this.hosted = hosted;
+        this.places = hosted == null ? new Places() : hosted.places();
         this.workload = workload;
         this.commands = workload.commands();
         this.answers = workload.answers();
         this.canonical = workload.snapshotsAreCanonical();
+    }
+
+    /** {@return the name of the group on hosts, or an empty string on standalone nodes} */
+    String group() {
+        return hosted == null ? "" : hosted.group();
     }
 
     // ---- findings
@@ -44,6 +66,9 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     AssertionError found(String what, @Nullable Throwable cause) {
         AssertionError error = new AssertionError(what, cause);
         found = found == null ? error : found;
+        if (hosted != null) {
+            hosted.found().accept(error);
+        }
         return error;
     }
 
@@ -164,7 +189,14 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     /** {@return a new, possibly durable state machine that uses the given location} */
     StateMachine<C, R> machine(Place place) {
-        return guard(() -> "workload: stateMachine()", () -> workload.stateMachine(place));
+        StateMachine<C, R> machine = guard(
+                () -> "workload: stateMachine()",
+                () -> requireNonNull(workload.stateMachine(place), "the result is null"));
+        check(
+                hosted == null || hosted.machines().add(machine),
+                () -> "factory: the same instance of " + machine.getClass().getName()
+                        + " is returned twice; the factory must create a new state machine on each call");
+        return machine;
     }
 
     /**
@@ -172,7 +204,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
      * use it like an ordinary one.
      */
     StateMachine<C, R> machine() {
-        Store files = new Store(places);
+        Store files = new Store(this, 0);
         StateMachine<C, R> machine = machine(files.next(0, 1));
         return machine instanceof DurableStateMachine<C, R> durable
                 ? new StandaloneStore<>(this, files, durable)

@@ -42,14 +42,14 @@ final class ImpostorFaults {
      */
     private record Inflated(long life, long firstContact, long token) {}
 
-    private final Simulation simulation;
+    private final NodeSimulation simulation;
     private final Swarm swarm;
     private final InvariantChecker invariantChecker;
     private final Map<Integer, Copy> copies = new HashMap<>(); // by node
     private final Map<Integer, Inflated> inflated = new HashMap<>(); // by node
     private final List<SimulatedNode> twins = new ArrayList<>();
 
-    ImpostorFaults(Simulation simulation, Swarm swarm, InvariantChecker invariantChecker) {
+    ImpostorFaults(NodeSimulation simulation, Swarm swarm, InvariantChecker invariantChecker) {
         this.simulation = simulation;
         this.swarm = swarm;
         this.invariantChecker = invariantChecker;
@@ -131,7 +131,7 @@ final class ImpostorFaults {
             simulation.crash(node, false);
             simulation.restartLater(node);
         }
-        simulation.later(
+        simulation.after(
                 1 + random.nextInt(10 * swarm.parameters().electionTicks() * Swarm.TICK_MICROS),
                 () -> age(node, random, attempts - 1, use));
     }

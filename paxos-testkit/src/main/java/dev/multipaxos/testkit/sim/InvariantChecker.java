@@ -3,13 +3,10 @@ package dev.multipaxos.testkit.sim;
 import static dev.multipaxos.testkit.sim.Checks.check;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Message;
-import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.core.Voter;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Command;
@@ -21,111 +18,25 @@ import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The simulation's invariant checker, which has a global view of the cluster. It uses only the events reported to it:
- * durable records, messages, proposals and executions. It counts quorums itself, because the nodes' own counting may be
- * wrong.
+ * The invariant checker for standalone nodes, which has a global view of the cluster. It uses only the events reported to it:
+ * durable records, messages, proposals and executions. The rules of the protocol itself are in {@link ConsensusChecker}.
  */
 final class InvariantChecker {
 
     private static final int PLACE_BITS = 20; // the bits that hold the index of a command in its slot
 
-    /**
-     * The value that was proposed in one slot at one ballot, and a bit for each node that has durably voted for that
-     * value.
-     */
-    private static final class Proposal {
-        final Ballot ballot;
-        final Value value;
-        long votes;
-
-        Proposal(Ballot ballot, Value value) {
-            this.ballot = ballot;
-            this.value = value;
-        }
-    }
-
-    /**
-     * The last ballot that a node used. Also holds the incarnation of the node (its run between two restarts) that used
-     * the ballot, and the first slot that the ballot's {@code Prepare} covered.
-     */
-    private record Used(Ballot ballot, int life, long fromSlot) {}
-
-    /** A leader's watermark: the highest slot up to which the leader has announced that all slots are chosen. */
-    private record Watermark(Ballot ballot, long upTo) {}
-
-    /** A round of heartbeats with which a leader confirms reads. */
-    private static final class Round {
-        private final Ballot ballot;
-        private final long number;
-        private final long noted; // the leader's chosen prefix when the round began
-        private long followers; // a bit for each follower that acknowledged this round or a later one
-
-        Round(Ballot ballot, long number, long noted) {
-            this.ballot = ballot;
-            this.number = number;
-            this.noted = noted;
-        }
-    }
-
-    /**
-     * The number of read rounds that are kept for each leader. A leader never has this many rounds in flight at the
-     * same time.
-     */
-    private static final int ROUNDS_KEPT = 32;
-
-    /** The known proposals and the executed value of one slot. */
-    private static final class Slot {
-        final List<Proposal> proposals = new ArrayList<>(2);
-
-        @Nullable
-        Value executed;
-
-        long hash; // the hash of all results up to this slot
-
-        /** {@return the nodes that have a durable vote at a ballot strictly between the two given ballots} */
-        long votesBetween(Ballot low, Ballot high) {
-            long voters = 0;
-            for (Proposal proposal : proposals) {
-                voters |= low.isBelow(proposal.ballot) && proposal.ballot.isBelow(high) ? proposal.votes : 0;
-            }
-            return voters;
-        }
-
-        @Nullable
-        Proposal at(Ballot ballot) {
-            for (Proposal proposal : proposals) {
-                if (proposal.ballot.equals(ballot)) {
-                    return proposal;
-                }
-            }
-            return null;
-        }
-    }
-
-    private final int alpha;
-    // the memberships, keyed by the slot in which each was set
-    private final TreeMap<Long, Register> registers = new TreeMap<>();
-    private final Map<Integer, DurableFacts> disks = new HashMap<>(); // by node
+    private final ConsensusChecker consensus;
     private final Map<Integer, Long> executedBy = new HashMap<>(); // by node, across its incarnations
-    private final Map<Integer, Used> used = new HashMap<>(); // by node
-    private final Map<Integer, Watermark> watermarks = new HashMap<>(); // by node
-    private final Map<Integer, Deque<Round>> rounds = new HashMap<>(); // the latest rounds, by leader
-    private final List<Slot> slots = new ArrayList<>(); // from slot 1 on
+    private final Map<Long, Long> hashes = new HashMap<>(); // by slot: the hash of all results up to that slot
     private final Map<Long, Bytes> commands = new HashMap<>(); // submitted commands, by call id
     private final Map<Long, Long> places = new HashMap<>(); // where commands were executed, by the call's id
     // The executed prefix at the time that each read was submitted, by call id.
     private final Map<Long, Long> reads = new HashMap<>();
-    private long executed; // the longest prefix that any node has executed
+
     private final Load<?, ?> load;
     private final SessionModel sessions;
     private final ObservedLevels levels;
@@ -134,14 +45,18 @@ final class InvariantChecker {
             Configuration founders, int alpha, int nodes, SessionRules rules, Load<?, ?> load, Observer observer) {
         this.levels =
                 new ObservedLevels(nodes, founders.hasZones() ? FeatureLevels.ZONES : FeatureLevels.NONE, observer);
-        this.alpha = alpha;
-        registers.put(0L, Register.founded(founders));
+        this.consensus = new ConsensusChecker(founders, alpha, levels::proposed);
         this.sessions = new SessionModel(rules);
         this.load = load;
     }
 
+    ConsensusChecker consensus() {
+        return consensus;
+    }
+
+    /** {@return the longest prefix that any node has executed} */
     long executed() {
-        return executed;
+        return consensus.chosenUpTo();
     }
 
     SessionModel sessions() {
@@ -154,42 +69,7 @@ final class InvariantChecker {
 
     /** {@return the membership according to the longest executed prefix} */
     Register members() {
-        return registers.lastEntry().getValue();
-    }
-
-    /**
-     * {@return the configuration that decides the given slot; the slot must be at most {@code alpha} slots after an
-     * executed slot}
-     */
-    private Configuration deciding(long slot) {
-        return registers.lowerEntry(slot).getValue().at(slot, alpha);
-    }
-
-    /**
-     * {@return how many of these nodes (one bit per id) are in the configuration} If the configuration has zones, the
-     * result is instead the number of zones in which these nodes form a majority.
-     */
-    private static int count(long nodes, Configuration members) {
-        if (members.hasZones()) {
-            // by zone: the number of members among the given nodes, minus the number of other members
-            Map<String, Integer> most = new HashMap<>();
-            for (Voter member : members.voters()) {
-                most.merge(member.zone(), (nodes >>> member.node() & 1) == 0 ? -1 : 1, Integer::sum);
-            }
-            return (int) most.values().stream().filter(more -> more > 0).count();
-        }
-        int count = 0;
-        for (int i = 0; i < members.size(); i++) {
-            count += (nodes >>> members.member(i) & 1) == 0 ? 0 : 1;
-        }
-        return count;
-    }
-
-    private Slot slot(long slot) {
-        while (slots.size() < slot) {
-            slots.add(new Slot());
-        }
-        return slots.get((int) slot - 1);
+        return consensus.members(executed());
     }
 
     // ---- clients ----
@@ -200,7 +80,7 @@ final class InvariantChecker {
     }
 
     void askedToRead(long id) {
-        reads.put(id, executed);
+        reads.put(id, executed());
     }
 
     /** Checks that a linearizable read sees every slot that was executed before the read was submitted. */
@@ -244,101 +124,12 @@ final class InvariantChecker {
         }
     }
 
-    // ---- disks ----
-
-    /**
-     * Checks a record that became durable. The ballot that a disk records as promised must never decrease, and all
-     * votes for one slot and ballot must have the same value.
-     */
-    void durable(DurableFacts facts, Record record) {
-        disks.put(facts.node(), facts);
-        if (record instanceof Record.Promised promise) {
-            facts.promise(promise.ballot());
-        } else if (record instanceof Record.Accepted vote) {
-            facts.promise(vote.ballot());
-            facts.voted(vote.slot(), vote.ballot());
-            proposal(vote.slot(), vote.ballot(), vote.value()).votes |= 1L << facts.node();
-        } else if (record instanceof Record.ChosenUpTo prefix) {
-            facts.chosenUpTo(prefix.slot());
-        } else if (record instanceof Record.Installed installed) {
-            facts.installed(installed.slot());
-        } else if (record instanceof Record.Chosen choice) {
-            checkChosen("node " + facts.node() + " learned", choice.slot(), choice.value());
-        }
-    }
-
-    private Proposal proposal(long number, Ballot ballot, Value value) {
-        Slot slot = slot(number);
-        Proposal proposal = slot.at(ballot);
-        if (proposal == null) {
-            proposal = new Proposal(ballot, value);
-            levels.proposed(value);
-            checkAllowed(number, slot, proposal);
-            slot.proposals.add(proposal);
-        }
-        Value first = proposal.value;
-        check(
-                first.equals(value),
-                () -> "one value for each slot and ballot: slot " + number + " at " + ballot + " is " + first + " and "
-                        + value);
-        return proposal;
-    }
-
-    /**
-     * Checks the phase-1 rule for a new proposal. Some phase-1 quorum must have promised the proposal's ballot. If any
-     * members of that quorum voted in this slot at a lower ballot, the vote with the highest such ballot must have been
-     * for the proposed value.
-     */
-    private void checkAllowed(long number, Slot slot, Proposal fresh) {
-        long promised = 0;
-        for (DurableFacts disk : disks.values()) {
-            promised |= disk.promised().isBelow(fresh.ballot) ? 0 : 1L << disk.node();
-        }
-        Configuration members = deciding(number);
-        int phase1 = members.quorums().phase1();
-        boolean allowed = count(promised & ~slot.votesBetween(Ballot.ZERO, fresh.ballot), members) >= phase1;
-        for (Proposal older : slot.proposals) {
-            if (!allowed && older.ballot.isBelow(fresh.ballot) && older.value.equals(fresh.value)) {
-                long quorum = promised & ~slot.votesBetween(older.ballot, fresh.ballot);
-                allowed = count(quorum, members) >= phase1 && (quorum & older.votes) != 0;
-            }
-        }
-        boolean holds = allowed;
-        check(
-                holds,
-                () -> "safe proposals: " + fresh.value + " is proposed in slot " + number + " at " + fresh.ballot
-                        + ", but no phase-1 quorum's durable state allows this value");
-    }
-
     // ---- messages ----
 
     /** Checks that a message is consistent with its sender's disk at the time of sending. */
     void checkSent(DurableFacts facts, Message message) {
-        if (message instanceof Message.Accept accept) {
-            checkUse(facts, accept.ballot(), 0);
-            checkWatermark(facts.node(), accept.ballot(), accept.chosenUpTo());
-            proposal(accept.slot(), accept.ballot(), accept.value());
-        } else if (message instanceof Message.Accepted accepted) {
-            accepted.slots()
-                    .forEachWithin(
-                            1, Long.MAX_VALUE - 1, slot -> checkVoted(facts.node(), slot, accepted.ballot(), accepted));
-        } else if (message instanceof Message.Prepare prepare) {
-            checkUse(facts, prepare.ballot(), prepare.fromSlot());
-            checkPromised(facts, prepare.ballot(), message);
-        } else if (message instanceof Message.Promise promise) {
-            checkPromised(facts, promise.ballot(), message);
-            checkReportsEveryVote(facts, promise);
-        } else if (message instanceof Message.Heartbeat beat) {
-            checkUse(facts, beat.ballot(), 0);
-            checkWatermark(facts.node(), beat.ballot(), beat.chosenUpTo());
-            opens(beat);
-        } else if (message instanceof Message.HeartbeatAck ack) {
-            follows(facts.node(), ack);
-            check(
-                    !ack.ballot().isBelow(facts.promised()),
-                    () -> "only the highest ballot is followed: node " + facts.node() + " sends " + message
-                            + ", but its disk has promised " + facts.promised());
-        } else if (message instanceof Message.Holds holds) {
+        consensus.checkSent(facts, message);
+        if (message instanceof Message.Holds holds) {
             check(
                     holds.upTo() <= Math.max(facts.chosenUpTo(), facts.trimmedUpTo()) // trimmed slots are chosen too
                             || facts.snapshots().covers(holds.upTo()),
@@ -358,154 +149,6 @@ final class InvariantChecker {
         }
     }
 
-    private Deque<Round> roundsOf(int node) {
-        return rounds.computeIfAbsent(node, leader -> new ArrayDeque<>());
-    }
-
-    private void opens(Message.Heartbeat beat) {
-        Deque<Round> open = roundsOf(beat.ballot().node());
-        Round last = open.peekLast();
-        if (beat.readRound() == 0
-                || (last != null && last.ballot.equals(beat.ballot()) && last.number >= beat.readRound())) {
-            return;
-        }
-        open.add(new Round(beat.ballot(), beat.readRound(), beat.chosenUpTo()));
-        if (open.size() > ROUNDS_KEPT) {
-            open.removeFirst();
-        }
-    }
-
-    /** Records an acknowledgement, which also counts for all earlier rounds of the same ballot. */
-    private void follows(int node, Message.HeartbeatAck ack) {
-        for (Round round : roundsOf(ack.ballot().node())) {
-            if (round.ballot.equals(ack.ballot()) && round.number <= ack.readRound()) {
-                round.followers |= 1L << node;
-            }
-        }
-    }
-
-    /**
-     * Checks a read round that a leader treats as confirmed. A phase-2 quorum that includes the leader must have
-     * acknowledged the round, and must have done so after the leader noted the read index.
-     */
-    void confirmed(int node, Ballot ballot, long noted) {
-        Configuration members = deciding(noted + 1);
-        int phase2 = members.quorums().phase2();
-        check(
-                count(1L << node, members) >= phase2
-                        || roundsOf(node).stream()
-                                .anyMatch(round -> round.ballot.equals(ballot)
-                                        && round.noted == noted
-                                        && count(round.followers | 1L << node, members) >= phase2),
-                () -> "confirmed reads: node " + node + " reads at ballot " + ballot + " with read index " + noted
-                        + ", but no phase-2 quorum acknowledged a round after the node noted that index");
-    }
-
-    /** {@return whether any node is known to have proposed this value in the slot} */
-    boolean isProposed(long number, Value value) {
-        return slot(number).proposals.stream().anyMatch(proposal -> proposal.value.equals(value));
-    }
-
-    /**
-     * Checks how a node uses ballots. The node's ballots must increase, and the node must never reuse a ballot, even
-     * after a restart. All {@code Prepare} messages that the node sends for one ballot must be identical.
-     */
-    private void checkUse(DurableFacts facts, Ballot ballot, long fromSlot) {
-        Used last = used.get(facts.node());
-        boolean same = last != null && last.ballot.equals(ballot);
-        check(
-                last == null
-                        || last.ballot.isBelow(ballot)
-                        || (same
-                                && last.life == facts.lives()
-                                && (fromSlot == 0 || last.fromSlot == 0 || last.fromSlot == fromSlot)),
-                () -> "a ballot is never used again: node " + facts.node() + " uses " + ballot + " from slot "
-                        + fromSlot + " in incarnation " + facts.lives() + ", after " + last);
-        if (last == null
-                || !same
-                // a leader that is the only member sends a Prepare only when members are added
-                || (last.fromSlot == 0 && fromSlot != 0)) {
-            used.put(facts.node(), new Used(ballot, facts.lives(), fromSlot));
-        }
-    }
-
-    /**
-     * Checks a leader's watermark, the slot up to which the leader announces that all slots are chosen. If the leader
-     * proposed a value in one of those slots at its current ballot, that value must be the chosen value.
-     */
-    private void checkWatermark(int node, Ballot ballot, long upTo) {
-        Watermark last = watermarks.get(node);
-        long from = last != null && last.ballot.equals(ballot) ? last.upTo : 0;
-        for (long number = from + 1; number <= upTo; number++) {
-            Slot slot = slot(number);
-            Proposal proposal = slot.at(ballot);
-            long over = number;
-            check(
-                    proposal == null || proposal.value.equals(slot.executed),
-                    () -> "a watermark is over the sender's own choices: the watermark of node " + node + " at "
-                            + ballot + " covers slot " + over
-                            + ", where the chosen value differs from the node's proposal");
-        }
-        watermarks.put(node, new Watermark(ballot, Math.max(from, upTo)));
-    }
-
-    private static void checkPromised(DurableFacts facts, Ballot ballot, Message message) {
-        check(
-                !facts.promised().isBelow(ballot),
-                () -> "durable before sent: node " + facts.node() + " sends " + message + ", but its disk has promised "
-                        + facts.promised());
-    }
-
-    private void checkVoted(int node, long slot, Ballot ballot, Message message) {
-        Proposal proposal = slot(slot).at(ballot);
-        check(
-                proposal != null && (proposal.votes & 1L << node) != 0,
-                () -> "durable before sent: node " + node + " sends " + message
-                        + ", but its disk has no such vote for slot " + slot);
-    }
-
-    /**
-     * Checks that a promise reports the node's votes correctly. For each vote at a ballot below the promised ballot,
-     * the promise must either report the vote with the correct ballot or mark the slot as chosen. Every reported vote
-     * must also exist on the node's disk.
-     */
-    private static void checkReportsEveryVote(DurableFacts facts, Message.Promise promise) {
-        int next = 0;
-        long from = Math.max(promise.coveredFrom(), promise.chosenUpTo() + 1);
-        long to = Math.min(promise.coveredTo(), facts.lastVoted());
-        List<Message.Entry> entries = promise.entries();
-        for (long slot = from; slot <= to; slot++) {
-            Ballot vote = facts.vote(slot);
-            while (next < entries.size() && entries.get(next).slot() < slot) {
-                next++;
-            }
-            Message.Entry reported =
-                    next < entries.size() && entries.get(next).slot() == slot ? entries.get(next) : null;
-            if ((reported != null && reported.chosen()) || isUnknown(promise, slot, vote)) {
-                continue;
-            }
-            Ballot reportedAt = reported == null ? Ballot.ZERO : reported.ballot();
-            long untrue = slot;
-            check(
-                    // a later vote is irrelevant to this promise
-                    !vote.isBelow(promise.ballot()) || reportedAt.equals(vote),
-                    () -> "a promise reports every vote: node " + facts.node() + " promises " + promise.ballot()
-                            + " and reports for slot " + untrue + " a vote at " + reportedAt
-                            + ", but its disk has a vote at " + vote);
-        }
-    }
-
-    /**
-     * {@return whether the promise reports that the slot's data was lost, and gives an upper bound for the lost ballots
-     * that is at least the ballot of the vote}
-     */
-    private static boolean isUnknown(Message.Promise promise, long slot, Ballot vote) {
-        return promise.unknown().stream()
-                .anyMatch(lost -> lost.first() <= slot
-                        && slot <= lost.last()
-                        && !lost.upTo().isBelow(vote));
-    }
-
     // ---- snapshots ----
 
     /**
@@ -517,14 +160,14 @@ final class InvariantChecker {
         try (InputStream in = new ByteArrayInputStream(content.toArray())) {
             SnapshotPart.Header header = SnapshotCodec.readHeader(in);
             check(
-                    header.slot() == id.slot() && header.slot() <= executed,
-                    () -> "snapshots: " + subject + " " + id + ", whose header is " + header + "; " + executed
+                    header.slot() == id.slot() && header.slot() <= executed(),
+                    () -> "snapshots: " + subject + " " + id + ", whose header is " + header + "; " + executed()
                             + " slots were executed");
             for (int i = 0; i < header.configurations(); i++) {
                 SnapshotCodec.readConfiguration(in);
             }
             levels.checkSnapshot(subject, header);
-            Register due = registers.floorEntry(id.slot()).getValue();
+            Register due = consensus.members(id.slot());
             check(
                     due.equals(header.register()) || (due.version() == 0 && header.register() == null),
                     () -> "snapshots: " + subject + " " + header + "; expected members " + due);
@@ -544,94 +187,41 @@ final class InvariantChecker {
 
     /** {@return the hash of all results up to an executed slot} */
     long hash(long number) {
-        return number == 0 ? 0 : slot(number).hash;
+        return hashes.getOrDefault(number, 0L);
     }
 
     private void checkHash(String subject, long number, long hash) {
         check(
-                number > 0 && number <= executed && slot(number).hash == hash,
+                number > 0 && number <= executed() && hash(number) == hash,
                 () -> "snapshots: " + subject + " of slot " + number + " with state " + Long.toHexString(hash)
                         + "; expected "
-                        + (number <= executed
-                                ? Long.toHexString(slot(number).hash)
+                        + (number <= executed()
+                                ? Long.toHexString(hash(number))
                                 : "none, because the slot is not executed"));
     }
 
     // ---- execution ----
 
-    /**
-     * Checks a node that considers a slot chosen. {@code ballot} is the node's own ballot, or zero if the node has
-     * none. A node that is the first to consider its own proposal chosen must have votes from a phase-2 quorum at
-     * exactly that ballot.
-     */
-    void counted(int node, long number, Ballot ballot) {
-        Proposal own = number > executed ? slot(number).at(ballot) : null;
-        check(
-                own == null
-                        || count(own.votes, deciding(number))
-                                >= deciding(number).quorums().phase2(),
-                () -> "votes are counted for one ballot: node " + node + " considers slot " + number + " chosen at "
-                        + ballot + ", but no phase-2 quorum has voted at that ballot");
-    }
-
     /** Checks a value that a node considers chosen and is about to execute. */
     void chosen(int node, long slot, Value value) {
-        if (slot > executed) {
+        boolean isFirst = slot > executed();
+        if (isFirst) {
             checkValid(value);
-            checkChosen("node " + node + " executes", slot, value);
-            slot(slot).executed = value;
-            executed = slot;
-            if (value instanceof Value.Reconfigure || value instanceof Value.Settled) {
-                registers.put(slot, members().after(slot, value));
-            }
+        }
+        consensus.executes(node, slot, value);
+        if (isFirst) {
             sessions.chosen(value);
             levels.chosen(slot, value);
-        } else {
-            Value first = slot(slot).executed;
-            check(
-                    value.equals(first),
-                    () -> "agreement: slot " + slot + " is " + first + ", node " + node + " has " + value);
         }
-    }
-
-    /**
-     * Checks a vote in a slot that the voting node has executed or is about to execute. Such a vote must be for the
-     * chosen value.
-     */
-    void votesForChoice(int node, Record.Accepted vote) {
-        Value chosen = slot(vote.slot()).executed;
-        check(
-                vote.value().equals(chosen),
-                () -> "a choice stays: node " + node + " records " + vote + ", but knows that " + chosen
-                        + " is chosen");
-    }
-
-    private void checkChosen(String subject, long number, Value value) {
-        Slot slot = slot(number);
-        if (value.equals(slot.executed)) {
-            return;
-        }
-        Configuration members = deciding(number);
-        boolean held = false;
-        for (Proposal proposal : slot.proposals) {
-            held |= count(proposal.votes, members) >= members.quorums().phase2() && proposal.value.equals(value);
-        }
-        check(
-                held,
-                () -> "chosen before executed: " + subject + " " + value + " in slot " + number
-                        + ", but no phase-2 quorum has that value on disk");
     }
 
     /** Checks that all nodes reach the same state after executing a slot. */
     void executed(int node, long number, long hash) {
         executedBy.merge(node, number, Math::max);
-        Slot slot = slot(number);
-        if (slot.hash == 0) {
-            slot.hash = hash;
-        }
+        long first = hashes.computeIfAbsent(number, none -> hash);
         check(
-                slot.hash == hash,
+                first == hash,
                 () -> "equal prefixes: the state of node " + node + " after slot " + number + " is "
-                        + Long.toHexString(hash) + ", elsewhere it is " + Long.toHexString(slot.hash));
+                        + Long.toHexString(hash) + ", elsewhere it is " + Long.toHexString(first));
     }
 }

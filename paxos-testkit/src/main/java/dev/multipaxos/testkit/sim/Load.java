@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.testkit.history.History;
 import dev.multipaxos.testkit.history.LinearizabilityChecker;
@@ -10,11 +11,14 @@ import dev.multipaxos.testkit.history.Recorder;
 import dev.multipaxos.testkit.history.Specification;
 import dev.multipaxos.testkit.history.Verdict;
 import dev.multipaxos.testkit.history.WitnessChecker;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +41,8 @@ final class Load<C, R extends @Nullable Object> {
     private final GuardedWorkload<C, R> workload;
     private final DeterminismCheck<C, R> determinismCheck;
     private final Map<Integer, Integer> lives = new HashMap<>(); // by node
-    private final Map<Integer, Store> stores = new HashMap<>(); // by node, for durable state machines
+    private final Map<Long, Store> stores = new HashMap<>(); // by node or placement, for durable state machines
+    private final BiConsumer<Long, @Nullable Bytes> outcomes;
     private final int paddingMax;
     private final SplittableRandom random;
     private final Recorder<C, R> recorder;
@@ -47,7 +52,18 @@ final class Load<C, R extends @Nullable Object> {
     record Call(long id, Bytes command) {}
 
     Load(Workload<C, R> workload, int paddingMax, SplittableRandom random, LongSupplier clock) {
-        this.workload = new GuardedWorkload<>(workload);
+        this(new GuardedWorkload<>(workload, null), paddingMax, random, clock, (id, answer) -> {});
+    }
+
+    /** Creates a load that also passes each definite outcome to {@code outcomes}: a result, or null for a refusal. */
+    Load(
+            GuardedWorkload<C, R> workload,
+            int paddingMax,
+            SplittableRandom random,
+            LongSupplier clock,
+            BiConsumer<Long, @Nullable Bytes> outcomes) {
+        this.workload = workload;
+        this.outcomes = outcomes;
         this.determinismCheck = new DeterminismCheck<>(this.workload);
         this.paddingMax = paddingMax;
         this.random = random;
@@ -88,10 +104,12 @@ final class Load<C, R extends @Nullable Object> {
     }
 
     void answered(long id, Bytes answer) {
+        outcomes.accept(id, answer);
         recorder.answered(id, workload.answer(answer));
     }
 
     void notExecuted(long id) {
+        outcomes.accept(id, null);
         recorder.notExecuted(id);
     }
 
@@ -134,8 +152,29 @@ final class Load<C, R extends @Nullable Object> {
      */
     CheckedMachine<C, R> machine(int node, SplittableRandom checks, boolean mayHaveStore) {
         int life = lives.merge(node, 1, Integer::sum);
-        Store store = mayHaveStore ? stores.computeIfAbsent(node, id -> new Store(workload.places())) : null;
+        Store store = mayHaveStore ? stores.computeIfAbsent((long) node, none -> new Store(workload, node)) : null;
         return new CheckedMachine<>(workload, determinismCheck, checks, node, life, store);
+    }
+
+    /** {@return a state machine for a host} {@code store} is the number of the replica's placement. */
+    CheckedMachine<C, R> machineOnHost(int host, int life, int store, SplittableRandom checks) {
+        Store files = stores.computeIfAbsent(HostInvariantChecker.key(host, store), none -> new Store(workload, store));
+        return new CheckedMachine<>(workload, determinismCheck, checks, host, life, files);
+    }
+
+    /** Deletes the store of a replica that has left its host. */
+    void deleteStore(int host, int store) {
+        Store files = stores.remove(HostInvariantChecker.key(host, store));
+        if (files != null) {
+            files.delete();
+        }
+    }
+
+    /** Checks that a snapshot can be restored into a state machine that belongs to no node. */
+    void verify(long slot, InputStream snapshot) throws IOException {
+        StateMachine<C, R> machine = workload.machine();
+        workload.restore(machine, slot, Bytes.wrap(snapshot.readAllBytes()), () -> "a fresh state machine");
+        workload.leave(machine);
     }
 
     /** Releases the state machines' external resources at the end of the simulation. */

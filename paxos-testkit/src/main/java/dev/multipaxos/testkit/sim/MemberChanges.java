@@ -31,7 +31,7 @@ final class MemberChanges {
     /** The maximum number of new nodes that wait to be added as members. */
     private static final int WAITING_MAX = 4;
 
-    private final Simulation simulation;
+    private final NodeSimulation simulation;
     private final Swarm swarm;
     private final InvariantChecker invariantChecker;
     private final List<MembershipChange> open = new ArrayList<>();
@@ -39,7 +39,7 @@ final class MemberChanges {
     private long lastId;
     private long cancelledMicros;
 
-    MemberChanges(Simulation simulation, Swarm swarm, InvariantChecker invariantChecker) {
+    MemberChanges(NodeSimulation simulation, Swarm swarm, InvariantChecker invariantChecker) {
         this.simulation = simulation;
         this.swarm = swarm;
         this.invariantChecker = invariantChecker;

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * wrapper reports each execution to the {@link InvariantChecker}. It also keeps a hash of all results, whether they
  * came from the state machine or from the session table.
  */
-final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
+final class ObservedMachine implements SimulatedStore.Owner, StateMachineWrapper {
 
     private final int node;
     private final CheckedMachine<?, ?> machine;
@@ -73,7 +73,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         ended = 0;
         fired = false;
         sessionsEnded = 0;
-        hash = Simulation.mix(hash, slot, 0);
+        hash = SimulatedCluster.mix(hash, slot, 0);
     }
 
     @Override
@@ -107,14 +107,14 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
                 () -> "timers: at node " + node + " the timer due at " + due + " fires at " + at.logTime()
                         + ", in slot " + slot + (fired ? ", for the second time" : "") + ", before command " + index);
         fired = true;
-        hash = Simulation.mix(hash, slot, at.logTime().toEpochMilli());
+        hash = SimulatedCluster.mix(hash, slot, at.logTime().toEpochMilli());
         machine.onTimer(at);
     }
 
     @Override
     public void sessionEnded(Context at, long session) {
         invariantChecker.sessions().checkSessionEnd(node, slot, sessionsEnded++, session);
-        hash = Simulation.mix(hash, session, at.slot());
+        hash = SimulatedCluster.mix(hash, session, at.slot());
         machine.sessionEnded(at, session);
     }
 
@@ -135,7 +135,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         }
         applied = false;
         openedSession |= command.kind() == Command.Kind.OPEN || status == Status.OK;
-        hash = Simulation.mix(
+        hash = SimulatedCluster.mix(
                 hash,
                 command.session() ^ command.sequence() << 48,
                 (long) status.name().hashCode() << 32 ^ answer.hashCode());
@@ -175,8 +175,8 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         return machine.store();
     }
 
-    /** Resumes from the contents of the store. */
-    long open(CheckedStore store, Consumer<DurableStateMachine.Entry> entries) {
+    @Override
+    public long open(CheckedStore store, Consumer<DurableStateMachine.Entry> entries) {
         long opened = machine.open(store, entries);
         slot = Math.max(0, opened);
         hash = invariantChecker.hash(slot);
@@ -229,8 +229,9 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         resetTo(state);
     }
 
-    /** Replaces the contents of the store with a snapshot. */
-    void install(CheckedStore store, List<DurableStateMachine.Entry> entries, InputStream in) throws IOException {
+    @Override
+    public void install(CheckedStore store, long snapshotSlot, List<DurableStateMachine.Entry> entries, InputStream in)
+            throws IOException {
         State state = State.read(in);
         machine.install(store, state.slot, entries, in);
         invariantChecker.restored(
@@ -253,7 +254,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
      * @param hash the hash of all results up to that slot
      */
     record State(long slot, long hash) {
-        private void write(OutputStream target, int paddingBytes) throws IOException {
+        void write(OutputStream target, int paddingBytes) throws IOException {
             DataOutputStream out = new DataOutputStream(target);
             out.writeLong(slot);
             out.writeLong(hash);

@@ -158,7 +158,7 @@ final class ObservedStorage extends PassingStorage {
         facts.position(durablePosition());
         for (JournalMatch.Appended record : forced) {
             if (!RecordCodec.isRuntimes(record.kind())) {
-                invariantChecker.durable(facts, decode(record.kind(), record.bytes()));
+                invariantChecker.consensus().durable(facts, decode(record.kind(), record.bytes()));
             }
         }
     }

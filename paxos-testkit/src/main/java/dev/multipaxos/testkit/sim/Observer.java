@@ -58,6 +58,11 @@ final class Observer {
         }
     }
 
+    /** {@return the highest id that a node may have} */
+    int nodes() {
+        return seen.length - 1;
+    }
+
     Coverage coverage() {
         return coverage;
     }
@@ -68,7 +73,7 @@ final class Observer {
     }
 
     void keep(int stepsMax, Consumer<Step> listener) {
-        trace = new Trace(seen.length - 1, stepsMax, listener);
+        trace = new Trace(nodes(), stepsMax, listener);
     }
 
     void event(long number, long now) {
@@ -104,13 +109,19 @@ final class Observer {
 
     // ---- messages ----
 
-    /** {@return the number that identifies the message on arrival} */
-    long sent(int from, int to, Message message) {
+    /** Traces a message, and returns the number that identifies the message on arrival. */
+    long traceSent(int from, int to, Message message, String group) {
         long flight = ++flights;
         Trace kept = trace;
         if (kept != null) {
-            kept.add(new Step.Sent(event, micros, flight, from, to, message));
+            kept.add(new Step.Sent(event, micros, flight, from, to, message, group));
         }
+        return flight;
+    }
+
+    /** Does the same as {@link #traceSent} for a standalone node, and counts the situations that the message shows. */
+    long sent(int from, int to, Message message) {
+        long flight = traceSent(from, to, message, "");
         if (message instanceof Message.Accept accept) {
             proposes(accept);
         } else if (message instanceof Message.Heartbeat heartbeat && heartbeat.readRound() != 0) {
@@ -158,19 +169,23 @@ final class Observer {
         }
     }
 
-    void lost(long flight, int from, int to, Message message, String why) {
+    void lost(long flight, int from, int to, Message message, String why, String group) {
         Trace kept = trace;
         if (kept != null) {
-            kept.add(new Step.Lost(event, micros, flight, from, to, message, why));
+            kept.add(new Step.Lost(event, micros, flight, from, to, message, why, group));
+        }
+    }
+
+    void traceArrived(long flight, int from, int to, Message message, boolean again, String group) {
+        Trace kept = trace;
+        if (kept != null) {
+            kept.add(new Step.Arrived(event, micros, flight, from, to, message, again, group));
         }
     }
 
     /** Records that a message reaches a running node. {@code before} is the replica before it handles the message. */
     void arrives(long flight, int from, int to, Message message, boolean again, boolean earlierLife, Replica before) {
-        Trace kept = trace;
-        if (kept != null) {
-            kept.add(new Step.Arrived(event, micros, flight, from, to, message, again));
-        }
+        traceArrived(flight, from, to, message, again, "");
         if (again && ballot(message).isBelow(before.promised())) {
             hit(Situation.DUPLICATE_OF_DEAD_BALLOT);
         }

@@ -12,16 +12,32 @@ public final class Place {
 
     private final int node;
     private final int life;
+    private final String group;
+    private final int store;
     private final Supplier<Path> content;
     private @Nullable Path directory; // created on first use
 
-    Place(int node, int life, Supplier<Path> content) {
+    Place(int node, int life, String group, int store, Supplier<Path> content) {
+        this.group = group;
+        this.store = store;
         this.node = node;
         this.life = life;
         this.content = content;
     }
 
-    /** {@return the node id, or 0 for a machine that belongs to no node and is used to verify a snapshot} */
+    /** {@return the name of the state machine's group on hosts, or an empty string on standalone nodes} */
+    public String group() {
+        return group;
+    }
+
+    /**
+     * {@return the number that a host passes to {@link dev.multipaxos.GroupType.Factory}} On a standalone node it is the node id, and for a machine that verifies a snapshot it is 0.
+     */
+    public int store() {
+        return store;
+    }
+
+    /** {@return the id of the node or host, or 0 for a machine that belongs to neither and verifies a snapshot} */
     public int node() {
         return node;
     }

@@ -1,9 +1,12 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.Consistency;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Status;
@@ -22,10 +25,11 @@ import java.util.TreeMap;
  * A minimal client that is not a member. It has one session and a few pending calls, and it switches to another server
  * after a timeout. A retry reuses the session and sequence number, so the command is executed only once.
  */
-final class RemoteClient {
+abstract class RemoteClient {
+
+    static final int FIRST_ID = 101; // lower client ids belong to members
 
     private static final int OPEN_MAX = 4;
-    private static final Bytes HELLO = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, 0, 1));
 
     /** A pending command. */
     private static final class Open {
@@ -37,13 +41,22 @@ final class RemoteClient {
         }
     }
 
-    private final Simulation simulation;
-    private final Swarm swarm;
+    /**
+     * The pace of a client.
+     *
+     * @param pauseMicrosMax the longest time between two actions
+     * @param timeoutMicros the time without a response after which the client tries another server
+     * @param window the window of the session table
+     */
+    record Pace(int pauseMicrosMax, long timeoutMicros, int window) {}
+
+    private final SimulatedCluster<?> simulation;
+    private final Load<?, ?> load;
+    private final Pace pace;
     private final SplittableRandom random;
-    private final InvariantChecker invariantChecker;
     private final int name;
 
-    private SimulatedNode server;
+    private SimulatedProcess server;
     private int serverLife;
     private long connection; // 0 if not connected
     private long frame; // the id of the last frame sent
@@ -60,19 +73,38 @@ final class RemoteClient {
     private final Map<Long, List<Open>> submitted = new HashMap<>(); // by frame
     private final Map<Long, Long> queries = new HashMap<>(); // the call id of each pending query, by frame id
 
-    RemoteClient(
-            Simulation simulation, Swarm swarm, SplittableRandom random, InvariantChecker invariantChecker, int name) {
+    RemoteClient(SimulatedCluster<?> simulation, Load<?, ?> load, Pace pace, SplittableRandom random, int name) {
         this.simulation = simulation;
-        this.swarm = swarm;
+        this.load = load;
+        this.pace = pace;
         this.random = random;
-        this.invariantChecker = invariantChecker;
         this.name = name;
-        this.server = simulation.node(1 + random.nextInt(swarm.nodes()));
+        this.server = anyServer();
+    }
+
+    /** {@return whether another call is allowed while faults are injected} */
+    abstract boolean mayAsk();
+
+    /** Records a call before it is sent. */
+    abstract void asked(Load.Call call, boolean isRead);
+
+    abstract Consistency consistency(long frame);
+
+    /** {@return the id of the called group on hosts, or 0 if the servers are standalone nodes} */
+    abstract int hostedGroup();
+
+    /** {@return whether the client has stopped for good, because its group no longer exists} */
+    boolean isObsolete() {
+        return false;
+    }
+
+    private SimulatedProcess anyServer() {
+        return simulation.node(1 + random.nextInt(simulation.nodes().size()));
     }
 
     void plan() {
         simulation.at(
-                simulation.now() + 1 + random.nextInt(4 * swarm.proposalMicros()),
+                simulation.now() + 1 + random.nextInt(pace.pauseMicrosMax()),
                 Event.Kind.CLIENT,
                 null,
                 0,
@@ -82,18 +114,21 @@ final class RemoteClient {
 
     private void act() {
         boolean calm = simulation.isCalm();
-        if (calm && isServed()) {
+        if (isObsolete()) {
+            disconnect();
+            return;
+        } else if (calm && isServed()) {
             return;
         }
         plan();
         if (connection == 0 || serverLife != server.life()) {
-            connect(simulation.node(1 + random.nextInt(swarm.nodes())));
-        } else if (simulation.now() - lastResponseAt > timeoutMicros()) {
-            connect(simulation.node(1 + random.nextInt(swarm.nodes())));
+            connect(anyServer());
+        } else if (simulation.now() - lastResponseAt > pace.timeoutMicros()) {
+            connect(anyServer());
         } else if (session == 0) {
             // Once the cluster is healed, wait between requests to open a session. If there are too many sessions, each
             // new session evicts another session.
-            if (!calm || simulation.now() - openedAt > timeoutMicros()) {
+            if (!calm || simulation.now() - openedAt > pace.timeoutMicros()) {
                 openSession();
             }
         } else if (calm) {
@@ -102,20 +137,16 @@ final class RemoteClient {
             leave();
         } else if (random.nextInt(50) == 0) {
             send(List.of(), new Command(Command.Kind.KEEP_ALIVE, session, 0, 0, Bytes.EMPTY));
-        } else if (simulation.clients().mayAsk()) {
+        } else if (mayAsk()) {
             call();
         }
-    }
-
-    private long timeoutMicros() {
-        return 4L * swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
     }
 
     // ---- connections
 
     /** Connects to a server and resubmits all pending commands. */
-    private void connect(SimulatedNode next) {
-        queries.values().forEach(simulation.load()::notExecuted);
+    private void connect(SimulatedProcess next) {
+        queries.values().forEach(load::notExecuted);
         queries.clear();
         submitted.clear();
         if (connection != 0) {
@@ -124,7 +155,9 @@ final class RemoteClient {
         server = next;
         serverLife = next.life();
         long[] own = {0};
-        own[0] = simulation.network().connectClient(next, HELLO, bytes -> onFrame(own[0], bytes));
+        Bytes hello = HelloCodec.encode(
+                new Hello.Client(Hello.PROTOCOL_VERSION, 0, hostedGroup() == 0 ? 1 : BootstrapConfig.CATALOG));
+        own[0] = simulation.network().connectClient(next, hello, bytes -> onFrame(own[0], bytes));
         connection = own[0];
         lastResponseAt = simulation.now();
         if (connection != 0 && session != 0) {
@@ -160,9 +193,17 @@ final class RemoteClient {
     }
 
     private void transmit(ClientMessage message) {
-        Bytes head = ClientCodec.head(message);
-        Bytes body = ClientCodec.body(message);
-        simulation.network().sendFromClient(server, connection, SimulatedTransport.frame(head, body));
+        Bytes bytes = encoded(message);
+        simulation
+                .network()
+                .sendFromClient(
+                        server,
+                        connection,
+                        hostedGroup() == 0 ? bytes : encoded(new ClientMessage.Routed(hostedGroup(), bytes)));
+    }
+
+    private static Bytes encoded(ClientMessage message) {
+        return SimulatedTransport.frame(ClientCodec.head(message), ClientCodec.body(message));
     }
 
     // ---- the session
@@ -184,7 +225,7 @@ final class RemoteClient {
     }
 
     private void endSession() {
-        open.values().forEach(command -> simulation.load().unknown(command.call.id()));
+        open.values().forEach(command -> load.unknown(command.call.id()));
         open.clear();
         session = 0;
         nonce = 0;
@@ -194,7 +235,7 @@ final class RemoteClient {
     // ---- calls
 
     private void call() {
-        Load.Call query = random.nextInt(4) == 0 ? simulation.load().query(name) : null;
+        Load.Call query = random.nextInt(4) == 0 ? load.query(name) : null;
         if (query != null) {
             ask(query);
         } else {
@@ -205,7 +246,7 @@ final class RemoteClient {
     /** Sends commands and then queries, until the healed cluster has responded to one command and one query. */
     private void callHealed() {
         if (commandServed) {
-            Load.Call query = simulation.load().query(name);
+            Load.Call query = load.query(name);
             if (query != null) {
                 ask(query);
             } else {
@@ -224,21 +265,19 @@ final class RemoteClient {
     }
 
     private void ask(Load.Call query) {
-        invariantChecker.askedToRead(query.id());
+        asked(query, true);
         queries.put(++frame, query.id());
         transmit(new ClientMessage.Query(
-                frame, Guarantee.valueOf(swarm.consistency(frame).name()), query.command()));
+                frame, Guarantee.valueOf(consistency(frame).name()), query.command()));
     }
 
     private void propose() {
-        if (open.isEmpty()
-                || nextSequence - open.firstKey()
-                        < Math.min(OPEN_MAX, swarm.sessions().window())) {
-            Load.Call call = simulation.load().command(name);
-            invariantChecker.asked(call.id(), call.command());
+        if (open.isEmpty() || nextSequence - open.firstKey() < Math.min(OPEN_MAX, pace.window())) {
+            Load.Call call = load.command(name);
+            asked(call, false);
             // Occasionally skip some sequence numbers. If another command is still pending, the new command then lies
             // outside the session's window of allowed sequence numbers.
-            nextSequence += random.nextInt(100) == 0 ? swarm.sessions().window() : 0;
+            nextSequence += random.nextInt(100) == 0 ? pace.window() : 0;
             Open command = new Open(call);
             open.put(nextSequence, command);
             send(List.of(command), command(nextSequence++, command));
@@ -255,6 +294,11 @@ final class RemoteClient {
         ClientMessage message;
         try {
             message = ClientCodec.decode(bytes);
+            if (message instanceof ClientMessage.Routed routed) {
+                Checks.check(
+                        routed.group() == hostedGroup(), () -> "calls: a client receives a frame of another group");
+                message = ClientCodec.decode(routed.frame());
+            }
         } catch (WireException e) {
             throw new AssertionError("codec: a member's response to a client cannot be decoded", e);
         }
@@ -288,7 +332,7 @@ final class RemoteClient {
             case OK -> {
                 open.remove(result.sequence());
                 commandServed |= simulation.isCalm();
-                simulation.load().answered(command.call.id(), result.payload());
+                load.answered(command.call.id(), result.payload());
             }
             case REFUSED -> end(result.sequence(), command, true);
             case OUTSIDE_WINDOW -> {
@@ -310,9 +354,9 @@ final class RemoteClient {
     private void end(long sequence, Open command, boolean definite) {
         open.remove(sequence);
         if (definite) {
-            simulation.load().notExecuted(command.call.id());
+            load.notExecuted(command.call.id());
         } else {
-            simulation.load().unknown(command.call.id());
+            load.unknown(command.call.id());
         }
     }
 
@@ -320,12 +364,12 @@ final class RemoteClient {
         Long call = queries.remove(result.id());
         if (call != null && result.status() == Status.OK) {
             queryServed |= simulation.isCalm();
-            simulation.load().answered(call, result.payload());
+            load.answered(call, result.payload());
         } else if (call != null) {
             Checks.check(
                     result.status() != Status.QUERY_FAILED,
                     () -> "calls: a query failed: " + result.payload().toUtf8());
-            simulation.load().notExecuted(call);
+            load.notExecuted(call);
         }
     }
 
@@ -337,10 +381,13 @@ final class RemoteClient {
         Long query = queries.remove(refusal.id());
         if (query != null) {
             simulation.observer().hit(Situation.READ_REFUSED);
-            simulation.load().notExecuted(query);
+            load.notExecuted(query);
         }
-        if (refusal.leader() != 0 && refusal.leader() != server.id()) {
-            connect(simulation.node(refusal.leader()));
+        int leader = Placement.hostOf(refusal.leader());
+        if (leader != 0 && leader != server.id()) {
+            connect(simulation.node(leader));
+        } else if (leader == 0 && hostedGroup() != 0) { // The host may not have the group, so try another one.
+            lastResponseAt -= pace.timeoutMicros();
         }
     }
 }

@@ -23,7 +23,7 @@ final class Repairs {
      * @param pauseMicros the initial pause between checks of a node. Each check restarts the node, which interrupts any
      *     snapshot transfer. A transfer may need longer than any fixed pause, so the pause doubles after each check.
      */
-    Repairs(Simulation simulation, long pauseMicros) {
+    Repairs(NodeSimulation simulation, long pauseMicros) {
         this.pauseMicros = pauseMicros;
         for (SimulatedNode node : simulation.nodes()) {
             if (node.impostor() != null || node.isGone() || !node.hasJoined()) {
@@ -41,7 +41,7 @@ final class Repairs {
         }
     }
 
-    private static void restart(Simulation simulation, SimulatedNode node) {
+    private static void restart(NodeSimulation simulation, SimulatedNode node) {
         node.disk().heal();
         if (node.isUp()) {
             simulation.crash(node, true); // the page cache may hide the corruption

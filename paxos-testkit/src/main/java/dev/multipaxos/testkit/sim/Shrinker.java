@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a failing run as small as possible, accepting only smaller runs in which the same check fails. The shrinker
- * repeatedly reduces the numbers of events, fault types, nodes, injected faults (strikes) and commands, until no
+ * repeatedly reduces the numbers of events, fault types, groups, nodes, injected faults (strikes) and commands, until no
  * further reduction is possible. The approach is delta debugging (Zeller and Hildebrandt, 2002).
  *
  * <p>The search is bounded by a number of runs and a number of events instead of by time, so it gives the same result
@@ -20,6 +20,10 @@ final class Shrinker {
     private static final int RUNS_MAX = 600;
     private static final long EVENTS_MAX = 10_000_000; // about a minute
     private static final int ROUNDS_MAX = 4;
+
+    // The cost of a run of hosts, in events of standalone nodes.
+    private static final long HOST_RUN_EVENTS = 30_000;
+    private static final long HOST_MILLISECOND_EVENTS = 10;
 
     private final Function<Reproduction, @Nullable Violation> runner;
     private final Consumer<String> progress;
@@ -50,6 +54,7 @@ final class Shrinker {
             before = best.reproduction();
             fewerEvents();
             fewerFaults();
+            fewerGroups();
             fewerNodes();
             fewerStrikes();
             fewerCommands();
@@ -73,7 +78,8 @@ final class Shrinker {
         }
         runs++;
         Violation found = runner.apply(smaller);
-        events += found == null ? smaller.events() : found.event();
+        long length = found == null ? smaller.events() : found.event();
+        events += smaller.config().hasHosts() ? HOST_RUN_EVENTS + HOST_MILLISECOND_EVENTS * length : length;
         if (found == null || !found.check().equals(check) || found.event() > best.event()) {
             return false;
         }
@@ -131,6 +137,14 @@ final class Shrinker {
         Set<Fault> without = EnumSet.copyOf(more);
         without.addAll(config().without());
         return without;
+    }
+
+    private void fewerGroups() {
+        for (int groups = 1; groups < best.scene().groups(); groups *= 2) {
+            if (failsWith(config().withGroups(groups, groups))) {
+                return;
+            }
+        }
     }
 
     private void fewerNodes() {

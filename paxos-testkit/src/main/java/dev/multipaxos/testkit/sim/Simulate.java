@@ -64,14 +64,15 @@ public final class Simulate implements Callable<Integer> {
     @Option(
             names = "--events",
             paramLabel = "N",
-            description = "Number of events per seed before the cluster is healed (${DEFAULT-VALUE}).")
+            description = "Number of events per seed before the cluster is healed (${DEFAULT-VALUE})."
+                    + " For hosts, the number of simulated milliseconds.")
     private long events = 20_000;
 
     @Option(
             names = "--config",
             paramLabel = "TEXT",
             description = {
-                "Comma-separated settings that restrict a seed's choices: nodes=3..5;"
+                "Comma-separated settings that restrict a seed's choices: nodes=3..5; groups=1..6 (simulate hosts with this many groups);"
                         + " faults=LOSS+KILL (only these), faults=-PAUSE (all but this) or faults=none;"
                         + " force=LOSS (always enabled); without=LOSS (suppressed even if the seed"
                         + " chooses it); skip=2+5..9 (fault injections to skip); commands=100 (maximum"
@@ -146,7 +147,9 @@ public final class Simulate implements Callable<Integer> {
 
     private static SimulationConfig config(String text) {
         try {
-            return SimulationConfig.parse(text);
+            SimulationConfig config = SimulationConfig.parse(text);
+            config.checkForced();
+            return config;
         } catch (IllegalArgumentException e) {
             throw new TypeConversionException(e.getMessage());
         }
@@ -210,12 +213,12 @@ public final class Simulate implements Callable<Integer> {
     private int replay(Reproduction again) throws IOException {
         Simulation simulation = simulations.apply(again);
         // This trace omits the uneventful steps after healing.
-        Trace beforeHealing = new Trace(simulation.nodes().size(), STEPS_KEPT, step -> {});
+        Trace beforeHealing = new Trace(simulation.cluster().observer().nodes(), STEPS_KEPT, step -> {});
         simulation.traced(step -> {
             if (trace) {
                 out.println(Trace.line(step));
             }
-            if (!simulation.isCalm()) {
+            if (!simulation.cluster().isCalm()) {
                 beforeHealing.add(step);
             }
         });

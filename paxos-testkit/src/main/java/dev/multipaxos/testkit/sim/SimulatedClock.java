@@ -12,13 +12,13 @@ final class SimulatedClock implements TimeSource {
     private static final long ORIGIN_NANOS = -300_000_000; // multiplied by the node id to get the clock's initial value
     private static final long BEGINNING_MILLIS = 1_700_000_000_000L; // the initial time of the wall clocks
 
-    private final Simulation simulation;
+    private final SimulatedCluster<?> simulation;
     private final int node;
     private final double rate;
     private long wallAheadMillis;
     private long skippedMillis;
 
-    SimulatedClock(Simulation simulation, int node, double rate) {
+    SimulatedClock(SimulatedCluster<?> simulation, int node, double rate) {
         this.simulation = simulation;
         this.node = node;
         this.rate = rate;

@@ -87,7 +87,7 @@ final class SimulatedDisk implements Disk {
     }
 
     /** Enables the disk faults that were selected for this run. */
-    void behave(Swarm swarm, SplittableRandom random) {
+    void behave(Scenario swarm, SplittableRandom random) {
         shortWrites = swarm.has(Fault.SHORT_WRITE) ? random.split() : null;
         namesInAnyOrder = swarm.has(Fault.REORDERED_NAMES);
         liesAfterFailure = swarm.has(Fault.LYING_PAGE_CACHE);
@@ -110,6 +110,11 @@ final class SimulatedDisk implements Disk {
     /** {@return whether a failure was injected since the last {@link #release}} */
     boolean hasFailed() {
         return failed;
+    }
+
+    /** {@return whether the power has failed in an operation since the last {@link #release}} */
+    boolean hasLostPower() {
+        return powerLost;
     }
 
     /** {@return whether a read has failed since the last {@link #release}, even if the node tolerated it} */

@@ -17,7 +17,7 @@ final class SimulatedJobs {
     private static final int SNAPSHOT_ASKED_TICKS = 1_000;
     private static final int SCRUB_PAUSE_MICROS = 1_000; // maximum pause between two steps
 
-    private final Simulation simulation;
+    private final NodeSimulation simulation;
     private final Swarm swarm;
     private final SplittableRandom random;
     private final SimulatedNode owner;
@@ -37,7 +37,7 @@ final class SimulatedJobs {
     private int idleTicks;
 
     SimulatedJobs(
-            Simulation simulation,
+            NodeSimulation simulation,
             Swarm swarm,
             SplittableRandom random,
             SimulatedNode owner,

@@ -11,7 +11,11 @@ import dev.multipaxos.wire.peer.PeerFrames;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -21,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Carries checksummed frames between nodes, as a real transport does. A frame is delivered intact or not at all, and
  * may be delayed or duplicated. Connections use the real handshake. In other respects this network is less reliable
- * than any real transport: a real transport preserves the order of frames, but this network does not.
+ * than any real transport: a real transport preserves the order of frames, but this network may not.
  */
 final class SimulatedNetwork {
 
@@ -29,29 +33,54 @@ final class SimulatedNetwork {
     private static final int DUPLICATE_DELAYS = 200;
     private static final int RECONNECT_MICROS = 10_000;
     private static final int REQUEST_TIMEOUT_MICROS = 10 * RECONNECT_MICROS;
-    // One in eight frames is decoded and checked even if the run is not traced.
-    private static final int DECODED_MASK = 7;
+
+    private static final int LATE_DOUBLINGS_MAX = 12;
 
     /**
-     * A frame in flight. {@code message} is the protocol message in the frame, if there is one. {@code life} identifies
-     * the sender's incarnation, which changes at each restart. {@code again} specifies whether the frame is a
-     * duplicate.
+     * The delays of a network.
+     *
+     * @param frameMicros the longest delay of a frame without faults
+     * @param isSteady whether every frame takes that long, so that only a fault reorders frames
+     * @param reconnectMicros the longest pause between two attempts to connect
      */
-    private record Flight(
-            long number,
-            int from,
-            int to,
-            Bytes frame,
-            int crc,
-            @Nullable Message message,
-            int life,
-            boolean again) {}
+    record Latency(int frameMicros, boolean isSteady, int reconnectMicros) {
+        static Latency upTo(int frameMicros) {
+            return new Latency(frameMicros, false, RECONNECT_MICROS);
+        }
+    }
+
+    /**
+     * A frame and its content.
+     *
+     * @param message the protocol message in the frame, if there is one
+     * @param group the name of the frame's group on hosts, and otherwise empty
+     * @param isBulk whether the receiver gets the frame from its bulk connection
+     */
+    record Parcel(Bytes frame, @Nullable Message message, String group, boolean isBulk) {}
+
+    /**
+     * A frame in flight. {@code frame} holds the bytes that will arrive. {@code life} identifies the sender's
+     * incarnation, which changes at each restart. {@code again} specifies whether the frame is a duplicate.
+     */
+    record Flight(long number, int from, int to, Parcel parcel, Bytes frame, int crc, int life, boolean again) {}
+
+    /** Decides which frames are delivered. */
+    interface Filter {
+        Filter ALL = (from, to, frame) -> true;
+
+        boolean passes(int from, int to, Bytes frame);
+    }
 
     /** Messages that are held back until a given time. */
     private record Late(long until, Predicate<Message> messages) {}
 
-    private final Simulation simulation;
-    private final Swarm swarm;
+    /** The filter that is applied to each frame when the frame is sent. Bulk frames are not filtered. */
+    Filter filter = Filter.ALL;
+
+    private final SimulatedCluster<?> simulation;
+    private final Latency latency;
+    private final Map<Fault, Double> probabilities = new EnumMap<>(Fault.class); // of the faults of single frames
+    private final Set<Fault> suppressed = EnumSet.noneOf(Fault.class);
     private final SplittableRandom random;
     private final boolean[][] cut; // by sender, receiver
     private final int[][] admitted; // by sender, receiver: the receiver's incarnation that admitted the sender
@@ -61,11 +90,11 @@ final class SimulatedNetwork {
     private final List<Runnable> held = new ArrayList<>();
     private long lastConnection; // the id of the latest client connection
 
-    SimulatedNetwork(Simulation simulation, Swarm swarm, SplittableRandom random) {
+    SimulatedNetwork(SimulatedCluster<?> simulation, int nodesMax, Latency latency, SplittableRandom random) {
         this.simulation = simulation;
-        this.swarm = swarm;
+        this.latency = latency;
         this.random = random;
-        int nodes = swarm.nodes() + 1;
+        int nodes = nodesMax + 1;
         this.cut = new boolean[nodes][nodes];
         this.admitted = new int[nodes][nodes];
         this.cloggedUntil = new long[nodes];
@@ -74,13 +103,56 @@ final class SimulatedNetwork {
 
     // ---- fault injection ----
 
+    /** Applies a fault to each frame with the given probability. A suppressed fault only consumes random numbers. */
+    void enable(Fault fault, double probability, boolean isSuppressed) {
+        probabilities.put(fault, probability);
+        if (isSuppressed) {
+            suppressed.add(fault);
+        }
+    }
+
+    void disable(Fault fault) {
+        probabilities.remove(fault);
+    }
+
+    /** Silently drops all frames in one direction. */
     void cut(int from, int to) {
         cut[from][to] = true;
     }
 
+    void uncut(int from, int to) {
+        cut[from][to] = false;
+    }
+
+    void isolate(int node) {
+        setLinks(node, true);
+    }
+
+    void rejoin(int node) {
+        setLinks(node, false);
+    }
+
+    private void setLinks(int node, boolean isCut) {
+        for (SimulatedProcess other : simulation.nodes()) {
+            cut[node][other.id()] = isCut;
+            cut[other.id()][node] = isCut;
+        }
+    }
+
+    /** Closes all connections to a process. Its peers notice at once, and try to reconnect. */
+    void closeConnectionsTo(int node) {
+        for (SimulatedProcess other : simulation.nodes()) {
+            if (other.id() != node && other.isUp()) {
+                other.transport().unlinked(node);
+                other.mailArrived();
+                connectLater(other.transport(), node);
+            }
+        }
+    }
+
     void clog(int node, long until) {
         cloggedUntil[node] = Math.max(cloggedUntil[node], until);
-        simulation.later(until - simulation.now(), this::release);
+        simulation.after(until - simulation.now(), this::release);
     }
 
     /**
@@ -89,7 +161,7 @@ final class SimulatedNetwork {
      */
     void delay(int node, long until, Predicate<Message> messages) {
         late.set(node, new Late(until, messages));
-        simulation.later(until - simulation.now(), this::release);
+        simulation.after(until - simulation.now(), this::release);
     }
 
     /**
@@ -124,12 +196,13 @@ final class SimulatedNetwork {
             Arrays.fill(from, false);
         }
         Arrays.fill(cloggedUntil, 0);
+        filter = Filter.ALL;
         release();
     }
 
     /** {@return the maximum time that a message is in flight when no node is clogged} */
     long flightMicrosMax() {
-        return (long) swarm.delayMicros() * (REORDERED_DELAYS + DUPLICATE_DELAYS);
+        return (long) latency.frameMicros() * (REORDERED_DELAYS + DUPLICATE_DELAYS);
     }
 
     private boolean isOpen(int one, int other) {
@@ -145,7 +218,7 @@ final class SimulatedNetwork {
         if (!connector.wants(peer) || !connector.beginConnecting(peer)) {
             return;
         }
-        int most = simulation.isCalm() ? swarm.delayMicros() : RECONNECT_MICROS;
+        int most = simulation.isCalm() && !latency.isSteady() ? latency.frameMicros() : latency.reconnectMicros();
         simulation.at(
                 simulation.now() + 1 + random.nextInt(most),
                 Event.Kind.DIAL,
@@ -155,15 +228,15 @@ final class SimulatedNetwork {
                 () -> attemptConnect(connector, simulation.node(peer)));
     }
 
-    private void attemptConnect(SimulatedTransport connector, SimulatedNode peer) {
-        SimulatedNode node = connector.node();
+    private void attemptConnect(SimulatedTransport connector, SimulatedProcess peer) {
+        SimulatedProcess node = connector.node();
         connector.endConnecting(peer.id());
         if (connector.isUp() && connector.wants(peer.id())) {
             connector.unlinked(peer.id());
             if (!peer.isUp() || peer.pausedUntil() > simulation.now() || !isOpen(node.id(), peer.id())) {
                 connectLater(connector, peer.id());
             } else if (isAdmitted(connector, peer.transport())) {
-                if (simulation.impostorFaults().haveMet(node, peer)) {
+                if (simulation.endsAtHandshake(node.id(), peer.id())) {
                     return;
                 }
                 admitted[node.id()][peer.id()] = peer.life();
@@ -180,14 +253,14 @@ final class SimulatedNetwork {
         Transport.Verdict theirs = target.receiver()
                 .onHello(
                         0,
-                        "node-" + connector.node().id(),
+                        connector.node().hostName(),
                         connector.receiver().hello(target.node().id()));
         Transport.Verdict ours = theirs;
         if (theirs.refusal() == null || theirs.answer().length() > 0) {
             Bytes answer = theirs.refusal() == null ? target.receiver().hello(0) : theirs.answer();
             ours = connector
                     .receiver()
-                    .onHello(target.node().id(), "node-" + target.node().id(), answer);
+                    .onHello(target.node().id(), target.node().hostName(), answer);
             connector.node().mailArrived();
         }
         if (ours.refusal() != null) {
@@ -200,8 +273,8 @@ final class SimulatedNetwork {
      * Called when a process has terminated. After a delay, its peers notice that the connection is lost and try to
      * reconnect.
      */
-    void lost(SimulatedNode gone) {
-        for (SimulatedNode node : simulation.nodes()) {
+    void lost(SimulatedProcess gone) {
+        for (SimulatedProcess node : simulation.nodes()) {
             if (node != gone && node.isUp()) {
                 connectLater(node.transport(), gone.id());
             }
@@ -210,7 +283,7 @@ final class SimulatedNetwork {
 
     /** After a node has closed a connection itself, notifies that node that the connection is down. */
     void notifyDisconnected(SimulatedTransport connector, int peer) {
-        SimulatedNode node = connector.node();
+        SimulatedProcess node = connector.node();
         simulation.at(simulation.now() + 1, Event.Kind.DIAL, node, node.life(), peer, () -> {
             connector.receiver().onPeerDisconnected(peer);
             node.mailArrived();
@@ -221,7 +294,7 @@ final class SimulatedNetwork {
 
     /** Sends a request as a client would. The request completes or fails within 100 ms. */
     void ask(SimulatedQuestion question, Bytes hello, Bytes frame) {
-        SimulatedNode asker = question.asker();
+        SimulatedProcess asker = question.asker();
         int life = asker.life();
         simulation.at(
                 simulation.now() + delay(),
@@ -241,14 +314,16 @@ final class SimulatedNetwork {
 
     private void attemptConnect(SimulatedQuestion question, Bytes hello, Bytes frame) {
         int from = question.asker().id();
-        SimulatedNode to =
+        SimulatedProcess to =
                 simulation.nodes().stream().filter(question::isFor).findFirst().orElse(null);
         if (to == null || !to.isUp() || to.pausedUntil() > simulation.now() || !isOpen(from, to.id())) {
             question.fails("it cannot be reached");
             return;
         }
-        String refusal =
-                to.transport().receiver().onHello(0, "node-" + from, hello).refusal();
+        String refusal = to.transport()
+                .receiver()
+                .onHello(0, question.asker().hostName(), hello)
+                .refusal();
         if (refusal != null) {
             question.fails("it refuses: " + refusal);
             return;
@@ -272,18 +347,13 @@ final class SimulatedNetwork {
 
     // ---- frames ----
 
-    /** Sends a frame. {@code message} is its content if it is a protocol message, otherwise null. */
-    void send(int from, int to, Bytes frame, @Nullable Message message) {
+    void send(int from, int to, Parcel parcel) {
+        Bytes frame = parcel.frame();
         int crc = crc(frame);
         Bytes carried = frame;
-        long number = 0;
-        if (message != null) {
-            number = simulation.observer().sent(from, to, message);
-        } else {
-            simulation.observer().hit(Situation.FORWARDED);
-        }
+        long number = simulation.sent(from, to, parcel);
         if (happens(Fault.LOSS)) {
-            lost(number, from, to, message, "loss");
+            lost(number, from, to, parcel, "loss");
             return;
         }
         long due = simulation.now() + delay();
@@ -293,28 +363,35 @@ final class SimulatedNetwork {
             carried = Bytes.wrap(changed);
         }
         int life = simulation.node(from).life();
-        carry(new Flight(number, from, to, carried, crc, message, life, false), due);
+        carry(new Flight(number, from, to, parcel, carried, crc, life, false), due);
         // Only protocol messages are duplicated. A forwarded command must arrive at most once, because a node relies on
         // that when it reports that a command was definitely not applied.
-        if (message != null && happens(Fault.DUPLICATION)) {
+        if (parcel.message() != null && happens(Fault.DUPLICATION)) {
             carry(
-                    new Flight(number, from, to, carried, crc, message, life, true),
-                    due + swarm.delayMicros() * (1L + random.nextInt(DUPLICATE_DELAYS)));
+                    new Flight(number, from, to, parcel, carried, crc, life, true),
+                    due + latency.frameMicros() * (1L + random.nextInt(DUPLICATE_DELAYS)));
         }
     }
 
     private boolean happens(Fault fault) {
-        if (!swarm.drew(fault) || simulation.isCalm() || random.nextDouble() >= swarm.probability()) {
+        Double probability = probabilities.get(fault);
+        if (probability == null
+                || simulation.isCalm()
+                || random.nextDouble() >= probability
+                || suppressed.contains(fault)) {
             return false;
         }
-        if (swarm.has(fault)) {
-            simulation.observer().struck(fault);
-        }
-        return swarm.has(fault);
+        simulation.observer().struck(fault);
+        return true;
     }
 
     private int delay() {
-        int most = simulation.isCalm() ? Math.min(100, swarm.delayMicros()) : swarm.delayMicros();
+        if (latency.isSteady()) {
+            int usual = latency.frameMicros();
+            return usual
+                    + (happens(Fault.REORDERING) ? random.nextInt(usual << random.nextInt(LATE_DOUBLINGS_MAX + 1)) : 0);
+        }
+        int most = simulation.isCalm() ? Math.min(100, latency.frameMicros()) : latency.frameMicros();
         return 1 + random.nextInt(happens(Fault.REORDERING) ? REORDERED_DELAYS * most : most);
     }
 
@@ -337,74 +414,32 @@ final class SimulatedNetwork {
     private void arrive(Flight flight) {
         int from = flight.from;
         int to = flight.to;
-        SimulatedNode receiver = simulation.node(to);
+        SimulatedProcess receiver = simulation.node(to);
         if (Math.max(cloggedUntil[from], cloggedUntil[to]) > simulation.now()) {
             held.add(() -> carry(flight, simulation.now() + delay()));
-        } else if (isLate(to, flight.message)) {
+        } else if (isLate(to, flight.parcel.message())) {
             held.add(() -> carry(flight, simulation.now() + 1)); // in order, oldest first
         } else if (cut[from][to]) {
-            lost(flight.number, from, to, flight.message, "cut");
+            lost(flight.number, from, to, flight.parcel, "cut");
         } else if (crc(flight.frame) != flight.crc) {
-            lost(flight.number, from, to, flight.message, "corrupted in transit");
+            lost(flight.number, from, to, flight.parcel, "corrupted in transit");
             decodeGarbage(to, flight.frame);
         } else if (!receiver.isUp()) {
             simulation.observer().hit(Situation.MESSAGE_TO_NOBODY);
-            lost(flight.number, from, to, flight.message, "the receiver is down");
+            lost(flight.number, from, to, flight.parcel, "the receiver is down");
         } else if (admitted[from][to] != receiver.life()) {
-            lost(flight.number, from, to, flight.message, "not connected");
+            lost(flight.number, from, to, flight.parcel, "not connected");
         } else {
-            if (flight.message != null) {
-                boolean earlierLife = simulation.node(from).life() != flight.life;
-                simulation
-                        .observer()
-                        .arrives(
-                                flight.number, from, to, flight.message, flight.again, earlierLife, receiver.replica());
-            }
-            boolean decodes = simulation.isWatched() || (flight.crc & DECODED_MASK) == 0;
-            receiver.receive(from, decodes ? decoded(from, to, flight.frame, flight.message) : flight.frame);
+            receiver.receive(from, simulation.arrives(flight), flight.parcel.isBulk());
         }
     }
 
-    private void lost(long number, int from, int to, @Nullable Message message, String why) {
-        if (message != null) {
-            simulation.observer().lost(number, from, to, message, why);
+    /** Traces the loss of a frame. A frame with the number 0 does not appear in the trace. */
+    private void lost(long number, int from, int to, Parcel parcel, String why) {
+        Message message = parcel.message();
+        if (message != null && number != 0) {
+            simulation.observer().lost(number, from, to, message, why, parcel.group());
         }
-    }
-
-    /** Checks that a frame decodes to the message that was sent. A test may substitute another message. */
-    private Bytes decoded(int from, int to, Bytes frame, @Nullable Message sent) {
-        Bytes[] result = {frame};
-        try {
-            PeerCodec.decode(frame, new PeerFrames() {
-                @Override
-                public void onMessage(Envelope envelope, Message message) {
-                    check(envelope);
-                    Checks.check(
-                            message.equals(sent), () -> "codec: " + sent + " was sent, but " + message + " arrived");
-                    Message arrives = simulation.faultHook().arrives(from, to, message);
-                    if (arrives != message) {
-                        Bytes head = PeerCodec.head(envelope, arrives);
-                        Bytes body = PeerCodec.body(arrives);
-                        result[0] = SimulatedTransport.frame(head, body);
-                    }
-                }
-
-                @Override
-                public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
-                    check(envelope);
-                    note(to, from + " → " + to + "  " + controlMessage);
-                }
-
-                private void check(Envelope envelope) {
-                    Checks.check(
-                            envelope.from() == from && envelope.to() == to,
-                            () -> "codec: a frame from " + from + " to " + to + " arrived with " + envelope);
-                }
-            });
-        } catch (WireException e) {
-            throw new AssertionError("codec: an encoded frame cannot be decoded", e);
-        }
-        return result[0];
     }
 
     /**
@@ -439,7 +474,7 @@ final class SimulatedNetwork {
      * Connects a client that is not a member. Returns the connection id, or 0 if the node is unavailable or refuses the
      * connection.
      */
-    long connectClient(SimulatedNode node, Bytes hello, Consumer<Bytes> frames) {
+    long connectClient(SimulatedProcess node, Bytes hello, Consumer<Bytes> frames) {
         if (!node.isUp()
                 || node.pausedUntil() > simulation.now()
                 || node.transport().receiver().onHello(0, "a client", hello).refusal() != null) {
@@ -450,7 +485,7 @@ final class SimulatedNetwork {
     }
 
     /** Closes a client's connection. The node notices after a delay, if it is still running. */
-    void disconnectClient(SimulatedNode node, int life, long connection) {
+    void disconnectClient(SimulatedProcess node, int life, long connection) {
         simulation.at(
                 simulation.now() + delay(),
                 Event.Kind.MESSAGE,
@@ -461,7 +496,7 @@ final class SimulatedNetwork {
     }
 
     /** Sends a client's frame to a node. The frame is lost if the node restarts before the frame arrives. */
-    void sendFromClient(SimulatedNode node, long connection, Bytes frame) {
+    void sendFromClient(SimulatedProcess node, long connection, Bytes frame) {
         if (!happens(Fault.LOSS)) { // A lost frame models the loss of its connection.
             simulation.at(
                     simulation.now() + delay(),

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * runs as simulation events. The time from a start of the node to its next stop or crash is called an
  * <i>incarnation</i>.
  */
-final class SimulatedNode {
+final class SimulatedNode extends SimulatedProcess {
 
-    private final Simulation simulation;
+    private final NodeSimulation simulation;
     private final Swarm swarm;
     private final SplittableRandom random;
     private final InvariantChecker invariantChecker;
@@ -55,7 +55,7 @@ final class SimulatedNode {
     private long latestPauseEnd;
     private @Nullable SteppedNode<Bytes, Bytes> running; // null while the node is down
     private @Nullable FileStorage opened;
-    private @Nullable SimulatedTransport transport;
+    private @Nullable NodeTransport transport;
     private @Nullable ObservedMachine machine;
     private @Nullable SimulatedListener listener;
     private final LeaderInvariants leaderInvariants = new LeaderInvariants(); // across all incarnations
@@ -73,7 +73,11 @@ final class SimulatedNode {
     private Observer observer;
 
     SimulatedNode(
-            Simulation simulation, Swarm swarm, SplittableRandom random, InvariantChecker invariantChecker, int id) {
+            NodeSimulation simulation,
+            Swarm swarm,
+            SplittableRandom random,
+            InvariantChecker invariantChecker,
+            int id) {
         this.simulation = simulation;
         this.swarm = swarm;
         this.random = random;
@@ -93,10 +97,11 @@ final class SimulatedNode {
         disk.behave(swarm, random);
     }
 
-    Simulation simulation() {
+    NodeSimulation simulation() {
         return simulation;
     }
 
+    @Override
     int id() {
         return id;
     }
@@ -122,10 +127,17 @@ final class SimulatedNode {
         return upgrades;
     }
 
+    @Override
+    String hostName() {
+        return "node-" + id;
+    }
+
+    @Override
     int life() {
         return life;
     }
 
+    @Override
     boolean isUp() {
         return running != null;
     }
@@ -162,6 +174,7 @@ final class SimulatedNode {
         return leaderInvariants.ballot();
     }
 
+    @Override
     long pausedUntil() {
         return pausedUntil;
     }
@@ -171,6 +184,7 @@ final class SimulatedNode {
         return latestPauseEnd;
     }
 
+    @Override
     void pauseUntil(long time) {
         if (isUp() && time > simulation.now()) {
             note(Step.Kind.PAUSE, () -> "is paused until " + time + " µs");
@@ -198,6 +212,7 @@ final class SimulatedNode {
         return node().bootCount();
     }
 
+    @Override
     SimulatedClock clock() {
         return clock;
     }
@@ -206,11 +221,13 @@ final class SimulatedNode {
         return work;
     }
 
+    @Override
     SimulatedDisk disk() {
         return disk;
     }
 
-    SimulatedTransport transport() {
+    @Override
+    NodeTransport transport() {
         return present(transport);
     }
 
@@ -218,6 +235,7 @@ final class SimulatedNode {
         return node().replica();
     }
 
+    @Override
     void note(Step.Kind kind, Supplier<String> what) {
         Impostor impostor = stranger;
         if (impostor == null) {
@@ -305,7 +323,7 @@ final class SimulatedNode {
                 invariantChecker,
                 observer,
                 simulation::found);
-        SimulatedTransport connections = new SimulatedTransport(simulation.network(), this);
+        NodeTransport connections = new NodeTransport(simulation.network(), this);
         transport = connections;
         machine = restarted;
         SimulatedListener newListener = new SimulatedListener(this, observer);
@@ -372,7 +390,7 @@ final class SimulatedNode {
         }
     }
 
-    /** Kills the process. A power loss may also discard unsynced data. */
+    @Override
     void crash(boolean powerLost) {
         SteppedNode<Bytes, Bytes> node = running;
         observer.down(id, false, node != null && node.isHoldingBack());
@@ -394,7 +412,7 @@ final class SimulatedNode {
         CompletableFuture<Integer> unused = node().transferLeadership(to, Duration.ofSeconds(1));
     }
 
-    /** Shuts the process down cleanly. */
+    @Override
     void stop() {
         if (work.onDisk(() -> node().close())) {
             disk.release();
@@ -430,27 +448,6 @@ final class SimulatedNode {
 
     // ---- inputs ----
 
-    void receive(int from, Bytes frame) {
-        if (isUp()) {
-            transport().receiver().onPeer(from, frame);
-            transport().receiver().onBurstEnd();
-            mailArrived();
-        }
-    }
-
-    void receiveFromClient(long connection, Bytes frame) {
-        if (transport().hasClient(connection)) {
-            transport().receiver().onClient(connection, frame);
-            transport().receiver().onBurstEnd();
-            mailArrived();
-        }
-    }
-
-    void clientLeft(long connection) {
-        transport().disconnectClient(connection);
-        mailArrived();
-    }
-
     CompletableFuture<Bytes> propose(Bytes command, Duration deadline) {
         CompletableFuture<Bytes> answer = node().propose(command, deadline);
         mailArrived();
@@ -463,7 +460,7 @@ final class SimulatedNode {
         return answer;
     }
 
-    /** Wakes the event loop. */
+    @Override
     void mailArrived() {
         SimulatedJobs busy = jobs;
         if (busy != null) {

@@ -20,13 +20,13 @@ final class SimulatedQuestion {
     }
 
     /** {@return the requesting node} */
-    SimulatedNode asker() {
+    SimulatedProcess asker() {
         return from.node();
     }
 
     /** {@return whether the request is addressed to this node} */
-    boolean isFor(SimulatedNode node) {
-        return address.startsWith("node-" + node.id() + ":");
+    boolean isFor(SimulatedProcess node) {
+        return address.startsWith(node.hostName() + ":");
     }
 
     /** Delivers the response. Returns whether the request was still pending. */

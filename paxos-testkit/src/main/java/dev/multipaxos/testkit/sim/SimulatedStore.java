@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,13 +20,23 @@ import org.jspecify.annotations.Nullable;
  * is separate from those files. A power loss may therefore occur while the store is being written, in the middle of a
  * slot or during an {@code install}.
  */
-record SimulatedStore(ObservedMachine machine, CheckedStore store, DurableFacts facts, SimulatedDisk disk)
+record SimulatedStore(Owner machine, CheckedStore store, LongConsumer onDurable, SimulatedDisk disk)
         implements DurableStateMachine<Bytes, Bytes>, StateMachineWrapper {
+
+    /** The observed state machine whose state the store holds. */
+    interface Owner extends StateMachine<Bytes, Bytes> {
+
+        /** Resumes from the contents of the store. */
+        long open(CheckedStore store, Consumer<Entry> entries);
+
+        /** Replaces the contents of the store with a snapshot of the given slot. */
+        void install(CheckedStore store, long slot, List<Entry> entries, InputStream in) throws IOException;
+    }
 
     /** {@return the state machine that the node should use; it is durable if the given machine has a store} */
     static StateMachine<Bytes, Bytes> of(ObservedMachine machine, DurableFacts facts, SimulatedDisk disk) {
         CheckedStore store = machine.store();
-        return store == null ? machine : new SimulatedStore(machine, store, facts, disk);
+        return store == null ? machine : new SimulatedStore(machine, store, facts.snapshots()::isStored, disk);
     }
 
     /** Marks a point at which the power may fail. */
@@ -41,7 +52,7 @@ record SimulatedStore(ObservedMachine machine, CheckedStore store, DurableFacts 
     @Override
     public long open(Consumer<Entry> entries) {
         long slot = machine.open(store, entries);
-        facts.snapshots().isStored(store.durableSlot());
+        onDurable.accept(store.durableSlot());
         return slot;
     }
 
@@ -56,13 +67,13 @@ record SimulatedStore(ObservedMachine machine, CheckedStore store, DurableFacts 
     @Override
     public long durableSlot() {
         long slot = store.durableSlot();
-        facts.snapshots().isStored(slot);
+        onDurable.accept(slot);
         return slot;
     }
 
     @Override
     public void install(long slot, List<Entry> entries, InputStream in) throws IOException {
-        machine.install(store, entries, new FilterInputStream(in) {
+        machine.install(store, slot, entries, new FilterInputStream(in) {
             @Override
             public int read() throws IOException {
                 pass();
@@ -75,7 +86,7 @@ record SimulatedStore(ObservedMachine machine, CheckedStore store, DurableFacts 
                 return super.read(target, offset, length);
             }
         });
-        facts.snapshots().isStored(slot);
+        onDurable.accept(slot);
         pass();
     }
 

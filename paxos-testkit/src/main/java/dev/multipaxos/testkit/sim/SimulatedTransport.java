@@ -1,13 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.core.Message;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.WireException;
-import dev.multipaxos.wire.peer.ControlMessage;
-import dev.multipaxos.wire.peer.Envelope;
-import dev.multipaxos.wire.peer.PeerCodec;
-import dev.multipaxos.wire.peer.PeerFrames;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -19,13 +13,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's endpoint in the {@link SimulatedNetwork}. The node gets a new endpoint at each start. Frames are queued
+ * A process's endpoint in the {@link SimulatedNetwork}. The process gets a new endpoint at each start. Frames are queued
  * until the next flush.
  */
-final class SimulatedTransport implements Transport {
+abstract class SimulatedTransport implements Transport {
 
     private final SimulatedNetwork network;
-    private final SimulatedNode node;
+    private final SimulatedProcess node;
     private final int life;
     /** A frame that awaits the next flush. The peer is 0 if the frame goes to a client. */
     private record Unflushed(int peer, Runnable sending) {}
@@ -34,21 +28,18 @@ final class SimulatedTransport implements Transport {
     private final Set<Integer> connecting = new TreeSet<>();
     private final Set<Integer> links = new TreeSet<>(); // the peers that are connected
     private final Map<Long, Consumer<Bytes>> clients = new HashMap<>(); // by connection
-    private final Map<Integer, ControlMessage.SnapshotChunk> parts =
-            new HashMap<>(); // the last snapshot chunk sent, by receiver
     private final List<Unflushed> unflushed = new ArrayList<>();
     private final Set<SimulatedQuestion> questions = new LinkedHashSet<>(); // the pending requests
     private @Nullable Receiver receiver;
     private boolean closed;
-    private @Nullable Message nextMessage; // the content of the next frame, if it is a protocol message
 
-    SimulatedTransport(SimulatedNetwork network, SimulatedNode node) {
+    SimulatedTransport(SimulatedNetwork network, SimulatedProcess node) {
         this.network = network;
         this.node = node;
         this.life = node.life();
     }
 
-    SimulatedNode node() {
+    SimulatedProcess node() {
         return node;
     }
 
@@ -116,7 +107,7 @@ final class SimulatedTransport implements Transport {
         connecting.remove(peer);
     }
 
-    void linked(SimulatedNode peer) {
+    void linked(SimulatedProcess peer) {
         links.add(peer.id());
         receiver().onPeerConnected(peer.id());
     }
@@ -128,27 +119,24 @@ final class SimulatedTransport implements Transport {
         }
     }
 
-    /** Sets the protocol message that the next frame carries. */
-    void nextMessage(Message message) {
-        nextMessage = message;
-    }
-
     @Override
     public boolean send(int peer, Bytes head, Bytes body) {
-        Message message = nextMessage;
-        nextMessage = null;
-        if (message == null && node.simulation().foreignState().isJoiner(peer)) {
-            Checks.check(
-                    !(controlMessage(frame(head, body)) instanceof ControlMessage.SnapshotRequest),
-                    () -> "foreign state: " + node + " fetches the snapshot of a node that is not a member");
-        }
+        Bytes frame = frame(head, body);
+        SimulatedNetwork.Parcel parcel = parcel(peer, frame);
         if (!links.contains(peer)) {
             return false;
         }
-        Bytes frame = frame(head, body);
-        unflushed.add(new Unflushed(peer, () -> network.send(node.id(), peer, frame, message)));
+        if (network.filter.passes(node.id(), peer, frame)) {
+            unflushed.add(new Unflushed(peer, () -> network.send(node.id(), peer, parcel)));
+        }
         return true;
     }
+
+    /** Checks a frame that the process sends, and describes it for the network. */
+    abstract SimulatedNetwork.Parcel parcel(int peer, Bytes frame);
+
+    /** Does the same as {@link #parcel} for a part of a snapshot or of the log. */
+    abstract SimulatedNetwork.Parcel bulkParcel(int peer, Bytes frame);
 
     /** Sends over the ordinary link, because large frames do not delay other frames in a simulation. */
     @Override
@@ -156,38 +144,8 @@ final class SimulatedTransport implements Transport {
         if (!isUp() || !links.contains(peer)) {
             return false;
         }
-        Bytes frame = frame(head, body);
-        noticeRepeat(peer, frame);
-        network.send(node.id(), peer, frame, null);
+        network.send(node.id(), peer, bulkParcel(peer, frame(head, body)));
         return true;
-    }
-
-    private void noticeRepeat(int peer, Bytes frame) {
-        if (controlMessage(frame) instanceof ControlMessage.SnapshotChunk part) {
-            ControlMessage.SnapshotChunk before = parts.put(peer, part);
-            if (before != null && before.id().equals(part.id()) && part.offset() <= before.offset()) {
-                node.observer().hit(Situation.TRANSFER_RESUMED);
-            }
-        }
-    }
-
-    /** {@return the control message in a frame, or null if the frame holds a protocol message} */
-    private static @Nullable ControlMessage controlMessage(Bytes frame) {
-        List<ControlMessage> found = new ArrayList<>();
-        try {
-            PeerCodec.decode(frame, new PeerFrames() {
-                @Override
-                public void onMessage(Envelope envelope, Message message) {}
-
-                @Override
-                public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
-                    found.add(controlMessage);
-                }
-            });
-        } catch (WireException e) {
-            throw new AssertionError("a frame that a node sent cannot be decoded: " + e, e);
-        }
-        return found.isEmpty() ? null : found.get(0);
     }
 
     /** {@return the concatenation of head and body, as the receiver gets it} */

@@ -122,7 +122,7 @@ final class SimulatedWiring implements Wiring {
                         if (record instanceof Record.Accepted vote) {
                             node.work().votes();
                             if (vote.slot() <= chosenUpTo) {
-                                invariantChecker.votesForChoice(node.id(), vote);
+                                invariantChecker.consensus().votesForChoice(node.id(), vote);
                             }
                         }
                         journal.append(record, promised);
@@ -170,7 +170,7 @@ final class SimulatedWiring implements Wiring {
      * the sessions may have any timestamp.
      */
     private void checkStamp(Message.Accept accept, Value.Batch batch) {
-        if (invariantChecker.isProposed(accept.slot(), batch)) {
+        if (invariantChecker.consensus().isProposed(accept.slot(), batch)) {
             return;
         }
         if (machine.slot() > 0) {
@@ -218,8 +218,9 @@ final class SimulatedWiring implements Wiring {
         return new Driver.Application() {
             @Override
             public void execute(long slot, Value value) {
-                invariantChecker.counted(
-                        node.id(), slot, node.isUp() ? node.replica().ballot() : Ballot.ZERO);
+                invariantChecker
+                        .consensus()
+                        .counted(node.id(), slot, node.isUp() ? node.replica().ballot() : Ballot.ZERO);
                 invariantChecker.chosen(node.id(), slot, value);
                 chosenUpTo = Math.max(chosenUpTo, slot);
                 application.execute(slot, value);
@@ -229,7 +230,9 @@ final class SimulatedWiring implements Wiring {
             public void readReady(long token, long slot) {
                 // Nodes other than the leader query the members directly, so they have no read round to check.
                 if (node.replica().isLeader()) {
-                    invariantChecker.confirmed(node.id(), node.replica().ballot(), slot);
+                    invariantChecker
+                            .consensus()
+                            .confirmed(node.id(), node.replica().ballot(), slot);
                 }
                 application.readReady(token, slot);
             }

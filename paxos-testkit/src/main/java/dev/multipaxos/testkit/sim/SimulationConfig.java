@@ -30,6 +30,8 @@ import java.util.TreeSet;
  *     disks, one in {@code unboundedEvery} is <i>unbounded</i>: any disk may be corrupted, and only safety is checked.
  *     The value 0 disables unbounded runs.
  * @param newcomers the maximum number of nodes that may join when the membership changes
+ * @param groupsMin the minimum number of groups on hosts, or 0 for one group of standalone nodes
+ * @param groupsMax the maximum number of groups on hosts, or 0 for one group of standalone nodes
  */
 public record SimulationConfig(
         int sizeMin,
@@ -40,7 +42,9 @@ public record SimulationConfig(
         SortedSet<Integer> skipped,
         long commandsMax,
         int unboundedEvery,
-        int newcomers) {
+        int newcomers,
+        int groupsMin,
+        int groupsMax) {
 
     /** One to five nodes, with all faults allowed. */
     public static final SimulationConfig DEFAULT = new SimulationConfig(1, 5, EnumSet.allOf(Fault.class));
@@ -50,6 +54,9 @@ public record SimulationConfig(
 
     /** The maximum number of nodes that may join. */
     static final int NEWCOMERS_MAX = 1_000;
+
+    /** The maximum number of groups on hosts. */
+    static final int GROUPS_MAX = 10_000;
 
     /** The maximum initial cluster size. */
     static final int SIZE_MAX = 9;
@@ -71,10 +78,40 @@ public record SimulationConfig(
         if (newcomers < 0 || newcomers > NEWCOMERS_MAX) {
             throw new IllegalArgumentException(newcomers + " newcomers: must be from 0 to " + NEWCOMERS_MAX);
         }
+        if ((groupsMin != 0 || groupsMax != 0) && (groupsMin < 1 || groupsMax < groupsMin || groupsMax > GROUPS_MAX)) {
+            throw new IllegalArgumentException("from " + groupsMin + " to " + groupsMax
+                    + " groups: the range must not be empty, and must lie between 1 and " + GROUPS_MAX);
+        }
         faults = faults.stream().distinct().sorted().toList();
         forced = Set.copyOf(forced);
         without = Set.copyOf(without);
         skipped = Collections.unmodifiableSortedSet(new TreeSet<>(skipped));
+    }
+
+    /**
+     * Creates a configuration for one group of standalone nodes.
+     *
+     * @param sizeMin the minimum number of nodes
+     * @param sizeMax the maximum number of nodes
+     * @param faults the faults that may be chosen
+     * @param forced the faults that are enabled whether or not they were chosen
+     * @param without the faults that are suppressed even if they were chosen
+     * @param skipped the numbers of the strikes that are suppressed
+     * @param commandsMax the maximum number of commands and reads that clients submit before healing
+     * @param unboundedEvery among the runs that corrupt disks, one in this many may corrupt any number of disks
+     * @param newcomers the maximum number of nodes that may join
+     */
+    public SimulationConfig(
+            int sizeMin,
+            int sizeMax,
+            List<Fault> faults,
+            Set<Fault> forced,
+            Set<Fault> without,
+            SortedSet<Integer> skipped,
+            long commandsMax,
+            int unboundedEvery,
+            int newcomers) {
+        this(sizeMin, sizeMax, faults, forced, without, skipped, commandsMax, unboundedEvery, newcomers, 0, 0);
     }
 
     /**
@@ -133,8 +170,60 @@ public record SimulationConfig(
         return ConfigText.parse(text);
     }
 
+    /**
+     * Simulates groups on hosts instead of one group of standalone nodes. The number of nodes then is the number of
+     * initial hosts, and is at least three if its range allows that. One run in four may have any number of groups in
+     * the range. The other runs have one of the six lowest numbers.
+     *
+     * @param fewest the minimum number of groups, at least 1
+     * @param most the maximum number of groups, at most 10,000
+     * @return a copy with this range; the range from 0 to 0 selects standalone nodes again
+     * @throws IllegalArgumentException if the range is invalid
+     */
+    public SimulationConfig withGroups(int fewest, int most) {
+        return new SimulationConfig(
+                sizeMin,
+                sizeMax,
+                faults,
+                forced,
+                without,
+                skipped,
+                commandsMax,
+                unboundedEvery,
+                newcomers,
+                fewest,
+                most);
+    }
+
+    boolean hasHosts() {
+        return groupsMax > 0;
+    }
+
+    /** Throws an {@link IllegalArgumentException} if a fault is forced that the selected kind of cluster lacks. */
+    void checkForced() {
+        for (Fault fault : Fault.values()) {
+            if (forced.contains(fault) && (hasHosts() ? fault.needsNodes() : fault.needsHosts())) {
+                throw new IllegalArgumentException("force=" + fault + ": this fault "
+                        + (hasHosts()
+                                ? "is not simulated on hosts; remove the setting groups"
+                                : "needs hosts; add a setting such as groups=1..6"));
+            }
+        }
+    }
+
     SimulationConfig withSize(int min, int max) {
-        return new SimulationConfig(min, max, faults, forced, without, skipped, commandsMax, unboundedEvery, newcomers);
+        return new SimulationConfig(
+                min,
+                max,
+                faults,
+                forced,
+                without,
+                skipped,
+                commandsMax,
+                unboundedEvery,
+                newcomers,
+                groupsMin,
+                groupsMax);
     }
 
     SimulationConfig withFaults(Collection<Fault> drawable) {
@@ -147,36 +236,99 @@ public record SimulationConfig(
                 skipped,
                 commandsMax,
                 unboundedEvery,
-                newcomers);
+                newcomers,
+                groupsMin,
+                groupsMax);
     }
 
     SimulationConfig withForced(Set<Fault> certain) {
         return new SimulationConfig(
-                sizeMin, sizeMax, faults, certain, without, skipped, commandsMax, unboundedEvery, newcomers);
+                sizeMin,
+                sizeMax,
+                faults,
+                certain,
+                without,
+                skipped,
+                commandsMax,
+                unboundedEvery,
+                newcomers,
+                groupsMin,
+                groupsMax);
     }
 
     SimulationConfig withWithout(Set<Fault> left) {
         return new SimulationConfig(
-                sizeMin, sizeMax, faults, forced, left, skipped, commandsMax, unboundedEvery, newcomers);
+                sizeMin,
+                sizeMax,
+                faults,
+                forced,
+                left,
+                skipped,
+                commandsMax,
+                unboundedEvery,
+                newcomers,
+                groupsMin,
+                groupsMax);
     }
 
     SimulationConfig withSkipped(SortedSet<Integer> strikes) {
         return new SimulationConfig(
-                sizeMin, sizeMax, faults, forced, without, strikes, commandsMax, unboundedEvery, newcomers);
+                sizeMin,
+                sizeMax,
+                faults,
+                forced,
+                without,
+                strikes,
+                commandsMax,
+                unboundedEvery,
+                newcomers,
+                groupsMin,
+                groupsMax);
     }
 
     SimulationConfig withCommandsMax(long most) {
         return new SimulationConfig(
-                sizeMin, sizeMax, faults, forced, without, skipped, most, unboundedEvery, newcomers);
+                sizeMin,
+                sizeMax,
+                faults,
+                forced,
+                without,
+                skipped,
+                most,
+                unboundedEvery,
+                newcomers,
+                groupsMin,
+                groupsMax);
     }
 
     SimulationConfig withUnboundedEvery(int seeds) {
-        return new SimulationConfig(sizeMin, sizeMax, faults, forced, without, skipped, commandsMax, seeds, newcomers);
+        return new SimulationConfig(
+                sizeMin,
+                sizeMax,
+                faults,
+                forced,
+                without,
+                skipped,
+                commandsMax,
+                seeds,
+                newcomers,
+                groupsMin,
+                groupsMax);
     }
 
     SimulationConfig withNewcomers(int nodes) {
         return new SimulationConfig(
-                sizeMin, sizeMax, faults, forced, without, skipped, commandsMax, unboundedEvery, nodes);
+                sizeMin,
+                sizeMax,
+                faults,
+                forced,
+                without,
+                skipped,
+                commandsMax,
+                unboundedEvery,
+                nodes,
+                groupsMin,
+                groupsMax);
     }
 
     /** {@return the readable form, which {@link #parse} reads} */

@@ -217,5 +217,22 @@ public enum Situation {
      */
     FOREIGN_DIRECTORY_REFUSED,
     /** An old copy of a disk was started many times without reaching a peer. */
-    OLD_COPY_STARTED_OFTEN
+    OLD_COPY_STARTED_OFTEN,
+    /** A call reached a quiescent group on a host. */
+    QUIESCENT_GROUP_CALLED,
+    /** Twenty or more groups had pending calls at the same time. */
+    MANY_GROUPS_BUSY,
+    /** A host opened a replica that a move had assigned to it. */
+    GROUP_MOVED,
+    /** A host opened a group that has the name of a removed group. */
+    GROUP_CREATED_AGAIN,
+    /** A retired host was removed from the cluster, and stopped. */
+    HOST_REMOVED,
+    /** A host compacted its journal while faults were being injected. */
+    JOURNAL_COMPACTED;
+
+    /** {@return whether this situation is counted for hosts instead of standalone nodes} */
+    boolean needsHosts() {
+        return compareTo(QUIESCENT_GROUP_CALLED) >= 0;
+    }
 }

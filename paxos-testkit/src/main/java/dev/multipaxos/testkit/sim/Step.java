@@ -24,31 +24,51 @@ sealed interface Step {
         int to();
 
         Message message();
+
+        /** {@return the name of the message's group on hosts, and otherwise an empty string} */
+        String group();
+
+        default String prefix() {
+            return group().isEmpty() ? "" : group() + ": ";
+        }
     }
 
     /** A message is sent. */
-    record Sent(long event, long micros, long flight, int from, int to, Message message) implements OfMessage {
+    record Sent(long event, long micros, long flight, int from, int to, Message message, String group)
+            implements OfMessage {
+        Sent(long event, long micros, long flight, int from, int to, Message message) {
+            this(event, micros, flight, from, to, message, "");
+        }
+
         @Override
         public String line() {
-            return from + " → " + to + "  sends " + MessageText.full(message);
+            return from + " → " + to + "  sends " + prefix() + MessageText.full(message);
         }
     }
 
     /** A message arrives. {@code again} marks a duplicate. */
-    record Arrived(long event, long micros, long flight, int from, int to, Message message, boolean again)
+    record Arrived(long event, long micros, long flight, int from, int to, Message message, boolean again, String group)
             implements OfMessage {
+        Arrived(long event, long micros, long flight, int from, int to, Message message, boolean again) {
+            this(event, micros, flight, from, to, message, again, "");
+        }
+
         @Override
         public String line() {
-            return from + " → " + to + (again ? "  again " : "  brings ") + MessageText.full(message);
+            return from + " → " + to + (again ? "  again " : "  brings ") + prefix() + MessageText.full(message);
         }
     }
 
     /** A message is lost, either on sending or on arrival. */
-    record Lost(long event, long micros, long flight, int from, int to, Message message, String why)
+    record Lost(long event, long micros, long flight, int from, int to, Message message, String why, String group)
             implements OfMessage {
+        Lost(long event, long micros, long flight, int from, int to, Message message, String why) {
+            this(event, micros, flight, from, to, message, why, "");
+        }
+
         @Override
         public String line() {
-            return from + " → " + to + "  lost (" + why + ") " + MessageText.full(message);
+            return from + " → " + to + "  lost (" + why + ") " + prefix() + MessageText.full(message);
         }
     }
 

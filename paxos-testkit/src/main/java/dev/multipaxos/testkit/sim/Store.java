@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 final class Store {
 
     private final Places places;
+    private final String group;
+    private final int number;
     private final StoreFacts facts = new StoreFacts();
     private @Nullable Path files; // the files of the current or last incarnation; null if there are none yet
     private @Nullable Path earlier; // an earlier copy of the files
@@ -19,8 +21,11 @@ final class Store {
     private @Nullable Path left; // the files of the ended incarnation, which its state machine may still have open
     private boolean hasEnded; // whether the incarnation has ended, so further changes to its files are lost
 
-    Store(Places places) {
-        this.places = places;
+    /** Creates an empty store. {@code group} and {@code number} are as in {@link Place}. */
+    Store(GuardedWorkload<?, ?> workload, int number) {
+        this.places = workload.places();
+        this.group = workload.group();
+        this.number = number;
     }
 
     StoreFacts facts() {
@@ -30,7 +35,7 @@ final class Store {
     /** {@return the location for the next incarnation} */
     Place next(int node, int life) {
         hasEnded = false;
-        return new Place(node, life, () -> {
+        return new Place(node, life, group, number, () -> {
             Path directory = files == null ? places.empty() : files;
             files = directory;
             return directory;

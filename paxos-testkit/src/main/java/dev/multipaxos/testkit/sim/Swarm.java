@@ -67,7 +67,8 @@ record Swarm(
         Set<Fault> without,
         boolean unbounded,
         boolean forcesOnLoop,
-        int newcomers) {
+        int newcomers)
+        implements Scenario {
 
     static final int TICK_MICROS = 1_000;
 
@@ -126,6 +127,7 @@ record Swarm(
         left.remove(Fault.WITNESS);
         left.remove(Fault.ZONES);
         left.removeIf(Fault::isForeign);
+        left.removeIf(Fault::needsHosts);
         Set<Fault> drawn = EnumSet.noneOf(Fault.class);
         for (int i = random.nextInt(6); i > 0 && !left.isEmpty(); i--) {
             drawn.add(left.remove(random.nextInt(left.size())));
@@ -448,20 +450,6 @@ record Swarm(
             return Consistency.QUORUM;
         }
         return parameters.leaseNanos() > 0 && call % 4 != 0 ? Consistency.LEASE : Consistency.LINEARIZABLE;
-    }
-
-    /** {@return a random clock rate within the drift that {@link #withLeases} allows for} */
-    double clockRate(SplittableRandom random) {
-        return has(Fault.DRIFT) ? 0.7 + 0.6 * random.nextDouble() : 0.99 + 0.02 * random.nextDouble();
-    }
-
-    boolean has(Fault fault) {
-        return faults.contains(fault);
-    }
-
-    /** {@return whether a fault was chosen for this run, even if the configuration suppresses it} */
-    boolean drew(Fault fault) {
-        return faults.contains(fault) || without.contains(fault);
     }
 
     Configuration configuration() {

@@ -22,6 +22,7 @@ public final class Violation extends RuntimeException {
      *
      * @param drew a description of the run's random choices
      * @param nodes the number of nodes
+     * @param groups the number of groups on hosts, or 0 for standalone nodes
      * @param faults the enabled faults
      * @param strikes the number of fault injections so far, counting only faults that occur at a point in time, such as
      *     a crash
@@ -31,6 +32,7 @@ public final class Violation extends RuntimeException {
     record Scene(
             String drew,
             int nodes,
+            int groups,
             Set<Fault> faults,
             int strikes,
             long asked,
@@ -54,7 +56,7 @@ public final class Violation extends RuntimeException {
         return reproduction.seed();
     }
 
-    /** {@return how many events had happened} */
+    /** {@return how many events had happened; on hosts, the milliseconds since the injection of faults began} */
     public long event() {
         return event;
     }

@@ -46,9 +46,9 @@ class SimulatedOneShotRequestTest {
     }
 
     /** {@return the trace hash of a run in which the given action is executed after 100 ms} */
-    private long run(Consumer<Simulation> what) {
-        Simulation simulation = new Simulation(7, THREE_NODES);
-        simulation.later(100_000, () -> what.accept(simulation));
+    private long run(Consumer<NodeSimulation> what) {
+        NodeSimulation simulation = new NodeSimulation(7, THREE_NODES, new Registers(), FaultHook.NONE);
+        simulation.after(100_000, () -> what.accept(simulation));
         return simulation.run(EVENTS).traceHash();
     }
 
@@ -86,7 +86,7 @@ class SimulatedOneShotRequestTest {
     @Test
     void frames_queued_for_a_node_are_dropped_when_it_is_disconnected() {
         List<Boolean> queued = new ArrayList<>();
-        Consumer<Simulation> disconnects = simulation -> {
+        Consumer<NodeSimulation> disconnects = simulation -> {
             SimulatedTransport one = simulation.node(1).transport();
             queued.add(one.send(2, Bytes.EMPTY, Bytes.utf8("gibberish")));
             one.disconnect(2);
@@ -95,8 +95,8 @@ class SimulatedOneShotRequestTest {
         };
         run(simulation -> {
             disconnects.accept(simulation);
-            simulation.later(50_000, () -> simulation.node(1).transport().connect(2, "node-2:1"));
-            simulation.later(100_000, () -> {
+            simulation.after(50_000, () -> simulation.node(1).transport().connect(2, "node-2:1"));
+            simulation.after(100_000, () -> {
                 disconnects.accept(simulation);
                 simulation.node(1).transport().connect(2, "node-2:1");
             });

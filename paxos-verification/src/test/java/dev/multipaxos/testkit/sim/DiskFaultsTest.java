@@ -73,7 +73,7 @@ class DiskFaultsTest {
     }
 
     private static List<SimulatedNode> found(Simulation simulation) {
-        List<SimulatedNode> found = new ArrayList<>(simulation.nodes());
+        List<SimulatedNode> found = new ArrayList<>(((NodeSimulation) simulation.cluster()).nodes());
         found.removeIf(node -> !node.disk().wasFound());
         return found;
     }

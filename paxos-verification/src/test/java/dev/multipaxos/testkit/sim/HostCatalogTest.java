@@ -161,7 +161,7 @@ class HostCatalogTest {
     @Test
     void a_retired_host_keeps_its_replica_until_the_new_replica_has_taken_over() {
         bootstrapWithGroup(4);
-        world.network.filter = (from, to, frame) -> from != 4 || !HostNetwork.isOfGroup(frame);
+        world.network.filter = (from, to, frame) -> from != 4 || !SteppedHosts.isOfGroup(frame);
         CompletableFuture<Integer> retired = world.retire(world.host(1), 3);
         world.pass(world.elections(4));
         assertThat(retired).isNotDone();
@@ -177,7 +177,7 @@ class HostCatalogTest {
         world.lead(2, "a");
         leadCatalog(2);
         HostCalls calls = world.host(2).calls();
-        world.network.filter = (from, to, frame) -> from != 4 || !HostNetwork.isOfGroup(frame);
+        world.network.filter = (from, to, frame) -> from != 4 || !SteppedHosts.isOfGroup(frame);
         CompletableFuture<Integer> overtaken = calls.move("a", 3, 4);
         world.pass(world.elections(1));
         world.host(1).stall("catalog", SteppedHosts.TIMEOUT);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class HostFullDiskTest {
 
     private final SteppedHosts world = new SteppedHosts(1);
-    private final HostSimulation checks = new HostSimulation(world);
+    private final HostRecovery checks = new HostRecovery(world);
 
     /**
      * Keeps the disk full by filling it again every second. This lasts longer than the pause between two urgent journal

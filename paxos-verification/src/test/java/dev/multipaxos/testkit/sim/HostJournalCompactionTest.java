@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class HostJournalCompactionTest {
 
     private final SteppedHosts world = new SteppedHosts(1);
-    private final HostSimulation checks = new HostSimulation(world);
+    private final HostRecovery checks = new HostRecovery(world);
 
     private SteppedHost bootstrapWithGroups(int count) {
         world.segmentBytes = 32 << 10;

@@ -147,7 +147,7 @@ class HostQuiescenceTest {
             assertSilenceFor(world.elections(4));
         }
         world.network.heal();
-        new HostSimulation(world).checkAllQuiescent();
+        new HostRecovery(world).checkAllQuiescent();
         assertThat(world.witness.prepares()).isEqualTo(prepares);
     }
 
@@ -180,7 +180,7 @@ class HostQuiescenceTest {
         int leader = world.leader("a");
         int follower = leader % 3 + 1;
         world.network.filter =
-                (from, to, frame) -> to != follower || !(HostNetwork.isOfGroup(frame) || hasClaims(frame));
+                (from, to, frame) -> to != follower || !(SteppedHosts.isOfGroup(frame) || hasClaims(frame));
         world.await(world.propose(leader, "a"));
         world.awaitQuiescence();
         world.pass(world.timing.heartbeat().multipliedBy(2));

@@ -29,14 +29,14 @@ class HostSharingTest {
             world.pass(world.timing.heartbeat());
             assertThat(quiet).isCompleted();
         }
-        new HostSimulation(world).checkAllServe();
+        new HostRecovery(world).checkAllServe();
     }
 
     @Test
     void a_slow_state_machine_yields_its_thread_to_other_groups() {
         world.bootstrap(3);
         world.createMany(2);
-        new HostSimulation(world).checkAllServe();
+        new HostRecovery(world).checkAllServe();
         SteppedHost host = world.host(1);
         host.stall("apply", SteppedHosts.TIMEOUT);
         for (int slot = 0; slot < 60; slot++) {
@@ -67,7 +67,7 @@ class HostSharingTest {
             assertThat(world.host(1).runtime().status().hanging()).containsExactly("g0");
         };
         world.await(world.propose(1, "g0"));
-        new HostSimulation(world).checkAllQuiescent();
+        new HostRecovery(world).checkAllQuiescent();
     }
 
     @Test
@@ -91,7 +91,7 @@ class HostSharingTest {
         List<String> names = world.createMany(270);
         StringBuilder sent = new StringBuilder();
         world.network.filter = (from, to, frame) -> {
-            if (from == 1 && HostNetwork.isOfGroup(frame)) {
+            if (from == 1 && SteppedHosts.isOfGroup(frame)) {
                 world.spend(Duration.ofNanos(200_000));
                 sent.append('g');
             } else if (from == 1 && HostHeartbeat.isIn(frame)) {

@@ -2,11 +2,11 @@ package dev.multipaxos.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
-import java.util.stream.LongStream;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Simulates complete hosts. {@code -Dhosts.seeds} sets the number of seeds, and {@code -Dhosts.first} sets the first
@@ -15,45 +15,62 @@ import org.junit.jupiter.params.provider.MethodSource;
 class HostSimulationTest {
 
     private static final long FIRST = Long.getLong("hosts.first", 1);
+    private static final long SEEDS = Long.getLong("hosts.seeds", 40);
+    private static final long MILLIS = 8_000;
+    private static final SimulationConfig FEW_GROUPS = SimulationConfig.parse("groups=1..6");
 
-    static LongStream seeds() {
-        return LongStream.range(FIRST, FIRST + Long.getLong("hosts.seeds", 40));
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seeds")
-    void groups_recover_from_the_faults_of_a_seed(long seed) {
-        try {
-            HostSimulation.run(seed);
-        } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+    private static Coverage run(SimulationConfig config, long seeds, long millis) {
+        Coverage coverage = new Coverage();
+        for (long seed = FIRST; seed < FIRST + seeds; seed++) {
+            coverage.add(new Simulation(seed, config).run(millis).coverage());
         }
+        return coverage;
     }
 
     @Test
-    void a_group_accepts_values_again_if_its_disk_fills_and_is_freed_between_two_heartbeats() {
-        groups_recover_from_the_faults_of_a_seed(771_225_222);
+    void a_few_groups_recover_from_the_faults_of_each_seed() {
+        assertThat(run(FEW_GROUPS, SEEDS, MILLIS).missing())
+                .as("coverage points that were never hit")
+                .containsExactly(Situation.MANY_GROUPS_BUSY.name());
     }
 
     @Test
-    void a_seed_runs_the_same_way_each_time() {
-        assertThat(HostSimulation.run(FIRST).fingerprint())
-                .isEqualTo(HostSimulation.run(FIRST).fingerprint());
+    void many_busy_groups_recover_from_the_faults_of_each_seed() {
+        Coverage coverage = run(SimulationConfig.parse("groups=24..300"), Math.max(1, SEEDS / 10), 3_000);
+
+        assertThat(coverage.count(Situation.MANY_GROUPS_BUSY)).isPositive();
+    }
+
+    @Test
+    void a_seed_runs_the_same_way_each_time_and_also_when_it_is_traced() {
+        assertThat(new Simulation(FIRST, FEW_GROUPS).traced().run(MILLIS))
+                .isEqualTo(new Simulation(FIRST, FEW_GROUPS).run(MILLIS));
     }
 
     @Test
     void each_of_a_thousand_groups_chooses_a_command_within_four_election_timeouts_after_healing() {
+        SimulationConfig config = SimulationConfig.parse("nodes=5,groups=1000")
+                .withForced(EnumSet.copyOf(Stream.of(Fault.values())
+                        .filter(fault -> !fault.needsNodes())
+                        .toList()));
         SteppedHosts world = new SteppedHosts(FIRST);
+        HostSwarm swarm = HostSwarm.draw(world.random, config);
         world.segmentBytes = 512 << 10;
-        world.bootstrap(5);
-        HostChaos chaos = new HostChaos(world, List.of(HostChaos.Kind.values()), 1_000);
-        chaos.createAll();
-        chaos.runFor(3);
+        world.bootstrap(swarm.hosts());
+        HostLoad load = new HostLoad(
+                world,
+                swarm,
+                IntStream.range(0, swarm.groups()).mapToObj(i -> "g" + i).toList(),
+                Long.MAX_VALUE);
+        load.createAll();
+        load.plan();
+        new HostChaos<>(world, swarm, config, load).plan();
+        world.pass(Duration.ofSeconds(3));
 
-        HostSimulation simulation = new HostSimulation(world);
-        simulation.heal();
-        simulation.checkAllChoose(false);
-        simulation.settle();
-        simulation.checkAllQuiescent();
+        HostRecovery recovery = new HostRecovery(world);
+        recovery.heal();
+        recovery.checkAllChoose(false);
+        recovery.settle();
+        recovery.checkAllQuiescent();
     }
 }

@@ -38,7 +38,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 final class HostedRanges implements World {
 
     private static final int SECONDS = 8;
+    private static final SimulationConfig CONFIG = SimulationConfig.parse("groups=1,faults=-DRIFT-CLOCK_JUMP");
     private static final Duration DEADLINE = Duration.ofSeconds(3);
 
     /**
@@ -90,7 +90,9 @@ final class HostedRanges implements World {
     }
 
     private void run() {
-        world.bootstrap(random.nextInt(3, 6));
+        HostSwarm swarm = HostSwarm.draw(random, CONFIG);
+        world.follow(swarm);
+        world.bootstrap(swarm.hosts());
         startMaintenance();
         await(
                 "the directory has a leader",
@@ -102,19 +104,17 @@ final class HostedRanges implements World {
             replaceClient(rangeScenario, rangeScenario.addClient(() -> !isOver));
         }
         rearrange(rangeScenario);
-        List<HostChaos.Kind> all = List.of(HostChaos.Kind.values());
-        HostChaos chaos = new HostChaos(
-                world,
-                Stream.generate(() -> any(all)).limit(random.nextInt(2, 14)).toList(),
-                1);
-        chaos.createAll();
-        chaos.runFor(SECONDS);
+        HostLoad load = new HostLoad(world, swarm, List.of("g0"), Long.MAX_VALUE);
+        load.createAll();
+        load.plan();
+        new HostChaos<>(world, swarm, CONFIG, load).plan();
+        world.pass(Duration.ofSeconds(SECONDS));
         isOver = true;
 
-        HostSimulation simulation = new HostSimulation(world);
-        simulation.heal();
+        HostRecovery recovery = new HostRecovery(world);
+        recovery.heal();
         await("the clients finish", SteppedHosts.TIMEOUT, rangeScenario::haveClientsEnded);
-        simulation.settle();
+        recovery.settle();
         rangeScenario.checkEnd(SteppedHosts.TIMEOUT);
     }
 

@@ -19,10 +19,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of simulated groups. It counts and hashes the commands and events that it executes, and reports
+ * The state machine of {@link SteppedHosts}. It counts and hashes the commands and events that it executes, and reports
  * each of them to the invariant checker.
  */
-class Ledger implements StateMachine<Long, Long> {
+class Ledger extends GroupMachine implements StateMachine<Long, Long> {
 
     /** The types of groups. */
     enum Kind {
@@ -56,11 +56,8 @@ class Ledger implements StateMachine<Long, Long> {
     private static final int LARGE_BYTES = 66 << 10;
     private static final int LARGE_FROM = 5;
 
-    final int group;
-    long count;
-    long hash;
     long timerMillis; // Zero if no timer is set.
-    boolean throwsNext;
+
     boolean writesTooLittle;
     Runnable whileApplying = () -> {};
 
@@ -68,8 +65,8 @@ class Ledger implements StateMachine<Long, Long> {
     private final boolean isLarge;
 
     Ledger(HostInvariantChecker witness, int group, boolean isLarge) {
+        super(witness, group);
         this.witness = witness;
-        this.group = group;
         this.isLarge = isLarge;
     }
 
@@ -85,12 +82,8 @@ class Ledger implements StateMachine<Long, Long> {
         }
         whileApplying.run();
         enter(at, command.intValue());
+        checker().returned(command.intValue(), count);
         return count;
-    }
-
-    final void enter(Context at, int what) {
-        hash = ((hash * 31 + at.slot()) * 31 + at.logTime().toEpochMilli()) * 31 + what;
-        witness.executed(group, ++count, new HostInvariantChecker.Line(at.slot(), what, hash));
     }
 
     @Override
@@ -115,11 +108,6 @@ class Ledger implements StateMachine<Long, Long> {
         timerMillis = data.readLong();
         data.readAllBytes();
         witness.check(group == 0 || of == group, "group %d is given a snapshot of group %d", group, of);
-    }
-
-    /** The exception that {@code apply} throws when {@code throwsNext} is set. */
-    static final class Thrown extends RuntimeException {
-        private static final long serialVersionUID = 1;
     }
 
     /** A ledger with a timer. */

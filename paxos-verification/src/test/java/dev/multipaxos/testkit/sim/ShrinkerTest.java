@@ -115,7 +115,7 @@ class ShrinkerTest {
         Set<Fault> faults = EnumSet.copyOf(DRAWN);
         faults.removeAll(run.config().without());
         Violation.Scene scene =
-                new Violation.Scene("drew", run.config().sizeMax(), new TreeSet<>(faults), STRIKES, 500, null);
+                new Violation.Scene("drew", run.config().sizeMax(), 0, new TreeSet<>(faults), STRIKES, 500, null);
         return new Violation(run, event, what, scene, new AssertionError(what));
     }
 }

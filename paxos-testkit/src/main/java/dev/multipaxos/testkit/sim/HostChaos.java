@@ -1,0 +1,159 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.wire.catalog.GroupEntry;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Injects faults and changes of the catalog into hosts. At most one host loses data. In a run with data loss, all
+ * groups have at least three members, so every group must be able to recover.
+ *
+ * @param <H> the kind of host
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A change may fail, and the checks do not depend on its outcome.
+final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
+
+    /** The faults that are properties of a disk, clock or thread. All other faults are injected at a point in time. */
+    private static final List<Fault> PROPERTIES =
+            List.of(Fault.DRIFT, Fault.SHORT_WRITE, Fault.REORDERED_NAMES, Fault.SLOW_DISK, Fault.SLOW_STATE_MACHINE);
+
+    private static final List<Fault> SCHEDULED_FAULTS = Arrays.stream(Fault.values())
+            .filter(fault -> !PROPERTIES.contains(fault))
+            .toList();
+
+    private final SimulatedHosts<H> world;
+    private final HostSwarm swarm;
+    private final SimulatedNetwork network;
+    private final List<String> names;
+    private String name = ""; // the group that the current strike aims at
+
+    /** Begins the injection of faults into the groups of a load. */
+    HostChaos(SimulatedHosts<H> world, HostSwarm swarm, SimulationConfig config, HostLoad load) {
+        super(world, swarm, SCHEDULED_FAULTS, config, world.random.split());
+        this.world = world;
+        this.swarm = swarm;
+        this.network = world.network;
+        this.names = load.names();
+        world.beginFaults();
+        PROPERTIES.stream().filter(swarm::has).forEach(world.observer()::struck);
+    }
+
+    @Override
+    long duration() {
+        return SimulatedHosts.randomMicros(random());
+    }
+
+    @Override
+    boolean isLeader(H host) {
+        return world.leader(name) == host.id;
+    }
+
+    @Override
+    int founders() {
+        return swarm.hosts();
+    }
+
+    private <T> T any(List<T> all) {
+        return all.get(random().nextInt(all.size()));
+    }
+
+    @Override
+    void inject(Fault fault, H host) {
+        name = any(names);
+        switch (fault) {
+            case LOSS, DUPLICATION, REORDERING, FLIPPED_BYTES -> {
+                network.enable(fault, random().nextDouble(fault == Fault.REORDERING ? 1 : 0.4), false);
+                world.after(duration(), () -> network.disable(fault));
+            }
+            case PARTITION -> partition(host);
+            case ROT, LOST_WRITE, MISDIRECTED_WRITE -> damage(fault, world.host(swarm.lossyHost()));
+            case CLOSED_CONNECTIONS -> network.closeConnectionsTo(host.id);
+            case STALLED_THREAD, STOPPED_GROUP, REMOVE_GROUP, MOVE_GROUP, HAND_OVER, NEW_MEMBERS, RETIRE_HOST -> {
+                List<H> running = world.up().stream()
+                        .filter(one -> one.pausedUntil() <= world.now())
+                        .toList();
+                if (!running.isEmpty()) {
+                    injectAt(fault, any(running), host.id);
+                }
+            }
+            default -> super.inject(fault, host);
+        }
+    }
+
+    /** Injects a fault that needs a running host. */
+    private void injectAt(Fault fault, H at, int other) {
+        at.note(Step.Kind.NOTE, () -> fault + " of group " + name + " and host " + other);
+        switch (fault) {
+            case STALLED_THREAD -> at.stall(any(at.threads()), Duration.ofNanos(duration() * 1_000));
+            case STOPPED_GROUP ->
+                Stream.ofNullable(GroupMachine.of(at.running(name))).forEach(machine -> machine.throwsNext = true);
+            case REMOVE_GROUP -> at.calls().remove(name, false).thenAccept(world.witness::removed);
+            case MOVE_GROUP -> move(at, other);
+            case HAND_OVER -> at.calls().prefer(name, other);
+            case NEW_MEMBERS -> grow(at);
+            case RETIRE_HOST -> retire(at, other);
+            default -> throw new IllegalStateException(fault + " needs no running host");
+        }
+        at.mailArrived();
+    }
+
+    /** Splits the hosts into two sides, isolates one host, or cuts one link in both directions. */
+    private void partition(H host) {
+        int other = any(world.all()).id;
+        switch (random().nextInt(3)) {
+            case 0 -> super.inject(Fault.PARTITION, host);
+            case 1 -> network.isolate(host.id);
+            default -> {
+                network.cut(host.id, other);
+                network.cut(other, host.id);
+            }
+        }
+    }
+
+    private void damage(Fault fault, H host) {
+        if (!swarm.losesData()) {
+            return;
+        } else if (fault != Fault.ROT) {
+            host.disk.loseNextWrite(random().split(), fault == Fault.MISDIRECTED_WRITE);
+            return;
+        }
+        host.disk.rot(random());
+        if (host.isUp() && random().nextBoolean()) {
+            host.scrub();
+        }
+    }
+
+    private void move(H at, int other) {
+        GroupEntry entry = at.runtime().catalog().group(name);
+        if (entry == null || entry.ending()) {
+            return;
+        }
+        List<H> free =
+                world.all().stream().filter(host -> entry.on(host.id) == null).toList();
+        if (free.isEmpty() || random().nextInt(3) == 0) {
+            int rebuilt = swarm.losesData() ? swarm.lossyHost() : other;
+            at.calls().move(name, rebuilt, rebuilt);
+        } else {
+            at.calls().move(name, any(entry.hosts()), any(free).id);
+        }
+    }
+
+    private void grow(H at) {
+        if (world.all().size() < swarm.hostsMax() && random().nextBoolean()) {
+            world.join();
+        } else {
+            at.calls().spread();
+        }
+    }
+
+    private void retire(H at, int other) {
+        long staying = at.runtime().catalog().hosts().stream()
+                .filter(one -> !world.isRetired(one.id()))
+                .count();
+        if (staying > HostSwarm.REPLICAS) {
+            world.retire(at, other);
+        }
+    }
+}

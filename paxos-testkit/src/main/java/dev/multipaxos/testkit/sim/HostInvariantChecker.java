@@ -1,0 +1,179 @@
+package dev.multipaxos.testkit.sim;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.HostHeartbeat;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.peer.PeerFrames;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the records and frames of simulated hosts to the {@link GroupChecker} of their group, and checks the rules
+ * that concern several groups. The catalog is checked like any other group.
+ */
+final class HostInvariantChecker {
+
+    /** The name of the catalog in the trace. */
+    static final String CATALOG = "(catalog)";
+
+    static final int TIMER = -1;
+    static final int SESSION_ENDED = -2;
+
+    /** The owner of a part of a host's journal. */
+    record Part(GroupChecker group, int member) {}
+
+    /** Holds the content of one decoded frame. */
+    private static final class Content implements PeerFrames {
+        private @Nullable Message message;
+
+        @Override
+        public void onMessage(Envelope envelope, Message decoded) {
+            message = decoded;
+        }
+
+        @Override
+        public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {}
+    }
+
+    private final SimulatedCluster<?> cluster;
+    private final Map<Integer, GroupChecker> groups = new TreeMap<>();
+    private final Map<String, GroupChecker> newest = new HashMap<>(); // by name
+    private final Map<Long, Part> parts = new HashMap<>(); // by host and placement number
+    private final GroupChecker catalog;
+    private long groupFrames;
+    private long prepares;
+
+    HostInvariantChecker(SimulatedCluster<?> cluster) {
+        this.cluster = cluster;
+        this.catalog = new GroupChecker(BootstrapConfig.CATALOG, CATALOG, cluster::found);
+    }
+
+    /** Reports a violation without throwing it, because a host would treat an exception as the failure of one group. */
+    @SuppressWarnings("AnnotateFormatMethod") // The FormatMethod annotation is not on the class path.
+    void check(boolean holds, String format, Object... arguments) {
+        if (!holds) {
+            cluster.found(new AssertionError(String.format(format, arguments)));
+        }
+    }
+
+    GroupChecker group(int id) {
+        return requireNonNull(groups.get(id), "no host has opened the group");
+    }
+
+    List<GroupChecker.Line> history(int group) {
+        return group(group).history();
+    }
+
+    /** {@return the number of sent frames, excluding host heartbeats and frames of the catalog} */
+    long groupFrames() {
+        return groupFrames;
+    }
+
+    /** {@return the number of prepare messages that groups other than the catalog have sent} */
+    long prepares() {
+        return prepares;
+    }
+
+    /** {@return the number of slots that all groups except the catalog have chosen} */
+    long choices() {
+        return groups.values().stream().mapToLong(GroupChecker::chosenUpTo).sum();
+    }
+
+    // ---- the lives of groups
+
+    /** {@return the checker of a group that a host is opening} An earlier group of the same name must have ended. */
+    GroupChecker opens(GroupEntry entry) {
+        GroupChecker group =
+                groups.computeIfAbsent(entry.id(), id -> new GroupChecker(id, entry.name(), cluster::found));
+        check(
+                group.name.equals(entry.name()),
+                "group ids: id %d is reused for a second group, %s",
+                group.id,
+                entry.name());
+        GroupChecker other = newest.getOrDefault(group.name, group);
+        if (other.id != group.id) {
+            cluster.observer().hit(Situation.GROUP_CREATED_AGAIN);
+            (other.id < group.id ? other : group).isRemoved();
+        }
+        newest.put(group.name, other.id < group.id ? group : other);
+        return group;
+    }
+
+    /** Records that the removal of a group has been acknowledged. */
+    void removed(int id) {
+        if (groups.containsKey(id)) {
+            group(id).isRemoved();
+        }
+    }
+
+    void opened(GroupEntry entry, GroupRuntime<?, ?> node) {
+        GroupChecker group = opens(entry);
+        Replica replica = node.replica();
+        group.opened(replica, node.identity().founding());
+        for (Placement own : entry.placements()) {
+            if (own.member() == replica.self()
+                    && parts.put(key(own.host(), own.number()), new Part(group, own.member())) == null
+                    && own.moves() > 0) {
+                cluster.observer().hit(Situation.GROUP_MOVED);
+            }
+        }
+    }
+
+    void openedCatalog(GroupRuntime<?, ?> node) {
+        catalog.opened(node.replica(), node.identity().founding());
+    }
+
+    /** {@return the owner of the records with this number in a host's journal, or null if it has not been opened} */
+    @Nullable
+    Part part(int host, int number) {
+        return number == BootstrapConfig.CATALOG ? new Part(catalog, host) : parts.get(key(host, number));
+    }
+
+    /** {@return a number that identifies a placement} The initial placements of a group all have the same number. */
+    static long key(int host, int number) {
+        return (long) host << 32 | number;
+    }
+
+    // ---- frames
+
+    /** Checks a frame that a host sends, and describes it for the network. */
+    SimulatedNetwork.Parcel sent(SimulatedHost host, Bytes frame, boolean isBulk) {
+        try {
+            if (HostHeartbeat.isIn(frame)) {
+                return new SimulatedNetwork.Parcel(frame, null, "", isBulk);
+            }
+            Content content = new Content();
+            PeerCodec.decode(frame, content);
+            return sent(host, PeerCodec.address(frame), content.message, frame, isBulk);
+        } catch (WireException e) {
+            cluster.found(new AssertionError("codec: a frame of " + host + " cannot be decoded: " + e, e));
+            return new SimulatedNetwork.Parcel(frame, null, "", isBulk);
+        }
+    }
+
+    private SimulatedNetwork.Parcel sent(
+            SimulatedHost host, Envelope envelope, @Nullable Message message, Bytes frame, boolean isBulk) {
+        boolean isOfCatalog = envelope.group() == BootstrapConfig.CATALOG;
+        GroupChecker group = isOfCatalog ? catalog : groups.get(envelope.group());
+        groupFrames += isOfCatalog ? 0 : 1;
+        prepares += !isOfCatalog && message instanceof Message.Prepare ? 1 : 0;
+        if (group != null && group.sent(envelope.from(), host.life(), message)) {
+            cluster.elected();
+        }
+        return new SimulatedNetwork.Parcel(frame, message, group == null ? "" : group.name, isBulk);
+    }
+}

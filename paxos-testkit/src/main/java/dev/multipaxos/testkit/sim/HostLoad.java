@@ -1,0 +1,125 @@
+package dev.multipaxos.testkit.sim;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Makes random calls on simulated hosts, and creates the groups that are missing. In each second a different subset of
+ * the groups receives calls, so that the other groups can become quiescent. With many groups, the calls also come in
+ * bursts that make all those groups busy at once.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The results are checked when they arrive.
+final class HostLoad {
+
+    private static final int ROUND_MICROS = 10_000;
+    private static final int ROUNDS_PER_SECOND = 100;
+    private static final int ROUNDS_PER_BURST = 25;
+    private static final int BURST_GROUPS_MAX = 256;
+    private static final int REPLICAS_MAX = 5;
+    private static final Duration DEADLINE = Duration.ofSeconds(1);
+
+    private final SimulatedHosts<?> world;
+    private final HostSwarm swarm;
+    private final List<String> names;
+    private final long callsMax;
+    private final SplittableRandom random;
+    private List<String> busy = List.of();
+    private long rounds;
+    private long asked;
+
+    HostLoad(SimulatedHosts<?> world, HostSwarm swarm, List<String> names, long callsMax) {
+        this.world = world;
+        this.swarm = swarm;
+        this.names = names;
+        this.callsMax = callsMax;
+        this.random = world.random.split();
+    }
+
+    List<String> names() {
+        return names;
+    }
+
+    /** {@return whether another call is allowed} */
+    boolean mayAsk() {
+        return asked++ < callsMax;
+    }
+
+    /** {@return the number of attempted calls} */
+    long asked() {
+        return asked;
+    }
+
+    private <T> T any(List<T> all) {
+        return all.get(random.nextInt(all.size()));
+    }
+
+    void createAll() {
+        names.stream().map(name -> create(any(world.up()), name)).toList().forEach(world::await);
+    }
+
+    private CompletableFuture<Integer> create(SimulatedHost at, String name) {
+        int most = Math.min(REPLICAS_MAX, swarm.hosts());
+        int replicas = random.nextInt(4) > 0
+                ? Math.min(HostSwarm.REPLICAS, most)
+                : random.nextInt(swarm.losesData() ? HostSwarm.REPLICAS : 1, most + 1);
+        return at.calls().create(world.typeFor(at, name, random), name, replicas);
+    }
+
+    /** Makes calls until the injection of faults ends. */
+    void plan() {
+        world.at(world.now() + ROUND_MICROS, Event.Kind.CLIENT, null, 0, 0, () -> {
+            if (!world.isCalm()) {
+                plan();
+                round();
+                world.all().forEach(SimulatedHost::mailArrived);
+            }
+        });
+    }
+
+    private void round() {
+        if (rounds++ % ROUNDS_PER_SECOND == 0) {
+            boolean all = names.size() >= HostSwarm.MANY_GROUPS && (rounds == 1 || random.nextBoolean());
+            busy = names.stream().filter(name -> all || random.nextBoolean()).toList();
+        }
+        for (int calls = random.nextInt(2 + busy.size() / 50); calls > 0 && !busy.isEmpty(); calls--) {
+            call(any(world.all()), any(busy));
+        }
+        if (busy.size() >= HostSwarm.MANY_GROUPS && random.nextInt(ROUNDS_PER_BURST) == 0) {
+            burst();
+        }
+    }
+
+    /** Calls many groups, each at a few of its hosts, which are mostly followers. */
+    private void burst() {
+        int first = random.nextInt(busy.size());
+        int called = 0;
+        for (int i = 0; i < Math.min(busy.size(), BURST_GROUPS_MAX); i++) {
+            String name = busy.get((first + i) % busy.size());
+            List<? extends SimulatedHost> own = world.all().stream()
+                    .filter(host -> host.running(name) != null)
+                    .toList();
+            for (int calls = own.isEmpty() ? 0 : 1 + random.nextInt(3); calls > 0; calls--) {
+                call(any(own), name);
+            }
+            called += own.isEmpty() ? 0 : 1;
+        }
+        if (called >= HostSwarm.MANY_GROUPS) {
+            world.observer().hit(Situation.MANY_GROUPS_BUSY);
+        }
+    }
+
+    private void call(SimulatedHost at, String name) {
+        if (!at.isUp() || at.pausedUntil() > world.now() || !mayAsk()) {
+            return;
+        }
+        if (at.runtime().catalog().group(name) == null) {
+            create(at, name);
+        } else if (random.nextInt(4) == 0) {
+            world.read(at.id, name, DEADLINE);
+        } else {
+            world.propose(at.id, name, DEADLINE);
+        }
+    }
+}

@@ -1,0 +1,343 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.HostEntry;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Ends the faults of simulated hosts, and checks that all groups recover. */
+final class HostRecovery {
+
+    /** A timer that is due later than this is not awaited. */
+    private static final long TIMER_MILLIS = 10_000;
+
+    /** A group whose timer fires this often without any call is not expected to become quiescent. */
+    private static final int PERIODIC_TIMERS = 3;
+
+    /** The number of groups that the simulated threads serve well within one heartbeat interval. */
+    private static final int GROUPS_PER_HEARTBEAT = 100;
+
+    private static final String FILLER = "(filler)";
+    private static final int HEALED_ELECTIONS = 4;
+
+    /**
+     * The time within which a group must choose a command while one host is unavailable, measured in election timeouts.
+     * The limit allows for two delays: the election timeout may have grown eightfold, and a node that fetches a
+     * snapshot waits ten seconds if the sender does not respond.
+     */
+    private static final int ONE_OUT_ELECTIONS = 60;
+
+    private final SimulatedHosts<?> world;
+
+    HostRecovery(SimulatedHosts<?> world) {
+        this.world = world;
+    }
+
+    /** Ends all faults, starts the hosts that are down, and restarts the hosts on which a group has stopped. */
+    void heal() {
+        world.calmDown();
+        world.runUntil(
+                world.all().stream().mapToLong(SimulatedHost::pausedUntil).max().orElse(0));
+        world.note("all faults are healed");
+        world.network.heal();
+        for (SimulatedHost host : world.all()) {
+            host.heal();
+            if (host.isUp()
+                    && (host.hadDiskFailure()
+                            || host.runtime().groups().stream().anyMatch(HostRecovery::isBroken))) {
+                host.kill();
+            }
+            host.start();
+        }
+    }
+
+    private static boolean isBroken(HostedGroup<?, ?, ?> group) {
+        GroupMachine machine = GroupMachine.of(group.running());
+        return machine == null ? group.failure() != null : machine.throwsNext;
+    }
+
+    private Duration elections(int count) {
+        return onSlowestClock(world.elections(count));
+    }
+
+    /** {@return the simulated time in which the slowest clock advances by the given duration} */
+    private Duration onSlowestClock(Duration usual) {
+        long micros = world.all().stream()
+                .mapToLong(host -> host.clock().micros(usual.toNanos()))
+                .max()
+                .orElse(0);
+        return Duration.ofNanos(micros * 1_000);
+    }
+
+    private List<GroupEntry> groups() {
+        return world.catalog().groups().stream()
+                .filter(group -> !group.ending())
+                .toList();
+    }
+
+    /**
+     * Checks that every group chooses a command in time.
+     *
+     * @param proposesImmediately if false, a command is proposed only after the group has elected a leader by itself
+     */
+    void checkAllChoose(boolean proposesImmediately) {
+        checkChoose("every group chooses a command", group -> true, proposesImmediately, HEALED_ELECTIONS);
+    }
+
+    /**
+     * Makes one host unavailable in a random way, and checks that the groups that still have a majority continue to
+     * choose commands.
+     */
+    void checkMajoritiesChoose(SimulatedHost out) {
+        int way = out.isUp() ? world.random.nextInt(6) : 0;
+        world.note(out + " becomes unavailable (variant " + way + ")");
+        switch (way) {
+            case 0 -> out.kill();
+            case 1 -> out.losePower();
+            case 2 -> world.all().forEach(other -> world.network.cut(other.id, out.id));
+            case 3 -> world.all().forEach(other -> world.network.cut(out.id, other.id));
+            case 4 -> world.network.cut(out.id, out.id % world.all().size() + 1);
+            default -> out.disk.fill(3 * world.segmentBytes);
+        }
+        checkChoose(
+                "every group with a majority chooses a command",
+                group -> group.hosts().size() >= 3 && !group.isMoving(),
+                world.random.nextBoolean(),
+                ONE_OUT_ELECTIONS);
+    }
+
+    private void checkChoose(String what, Predicate<GroupEntry> must, boolean proposesImmediately, int elections) {
+        Set<Integer> waiting = new TreeSet<>();
+        groups().forEach(group -> waiting.add(group.id()));
+        Map<List<Integer>, CompletableFuture<?>> calls = new HashMap<>(); // The key is (group, host).
+        world.await(what, elections(elections), () -> {
+            Catalog catalog = world.catalog();
+            for (int id : List.copyOf(waiting)) {
+                GroupEntry group = catalog.group(id);
+                if (group == null || group.ending() || !must.test(group)) {
+                    waiting.remove(id);
+                    continue;
+                }
+                int leader = world.leader(group.name());
+                for (Placement one : group.placements()) {
+                    if (world.host(one.host()).isUp() && (proposesImmediately || one.host() == leader)) {
+                        calls.compute(
+                                List.of(id, one.host()),
+                                (key, call) -> call != null && !call.isDone()
+                                        ? call
+                                        : world.propose(one.host(), group.name())
+                                                .thenRun(() -> waiting.remove(id)));
+                    }
+                }
+            }
+            return waiting.isEmpty();
+        });
+    }
+
+    /** Replaces any host that has lost its disk, and waits until all changes in the catalog are complete. */
+    void settle() {
+        for (SimulatedHost host : List.copyOf(world.all())) {
+            if (host.isGone() && host.disk.isDamaged()) {
+                SimulatedHost heir = world.join();
+                world.await(
+                        "a host joins",
+                        SimulatedHosts.TIMEOUT,
+                        () -> heir.runtime().catalog().host(heir.id) != null);
+                world.await(world.retire(heir, host.id));
+            }
+        }
+        world.await(
+                "all moves and removals end",
+                SimulatedHosts.TIMEOUT,
+                () -> world.catalog().moves() == 0);
+        awaitNoCalls();
+        world.await(
+                "all hosts have joined or left",
+                SimulatedHosts.TIMEOUT,
+                () -> world.catalog().moves() == 0 && world.up().stream().allMatch(this::isSettled));
+    }
+
+    private boolean isSettled(SimulatedHost host) {
+        HostEntry entry = world.catalog().host(host.id);
+        return entry != null
+                && !entry.retired()
+                && List.copyOf(host.runtime().catalog().groups()).equals(groups());
+    }
+
+    private void awaitNoCalls() {
+        world.await(
+                "all calls complete and release their request budget",
+                SimulatedHosts.TIMEOUT,
+                () -> world.up().stream()
+                        .allMatch(host -> host.runtime().status().pendingCalls() == 0));
+    }
+
+    /**
+     * Checks that all members catch up, that all timers fire, and that each group then stops sending messages. No calls
+     * are made during this check.
+     */
+    void checkAllQuiescent() {
+        List<Settling> waiting =
+                new ArrayList<>(groups().stream().map(Settling::new).toList());
+        world.await(
+                "all members have caught up, and all groups are quiescent and silent", SimulatedHosts.TIMEOUT, () -> {
+                    Set<String> awake = new HashSet<>();
+                    world.up()
+                            .forEach(host -> host.runtime().groups().stream()
+                                    .map(HostedGroup::status)
+                                    .filter(status -> status.state() != GroupStatus.State.RESTING)
+                                    .forEach(status -> awake.add(status.name())));
+                    List<Settling> resting = waiting.stream()
+                            .filter(one -> !awake.contains(one.group.name()) && one.isKnownToAll())
+                            .toList();
+                    if (!resting.isEmpty()) {
+                        resting.forEach(one -> one.frames = one.checker.frames());
+                        world.pass(world.elections(4));
+                        waiting.removeAll(resting.stream()
+                                .filter(one -> one.frames == one.checker.frames())
+                                .collect(Collectors.toSet()));
+                    }
+                    waiting.removeIf(one -> one.checker.timers() >= one.timers + PERIODIC_TIMERS);
+                    return waiting.isEmpty();
+                });
+    }
+
+    /** A group that is expected to become quiescent. */
+    private final class Settling {
+        private final GroupEntry group;
+        private final GroupChecker checker;
+        private final long timers; // the number of timers that had fired when the check began
+        private final Instant timersDueBy;
+        private long frames;
+
+        Settling(GroupEntry group) {
+            this.group = group;
+            this.checker = world.witness.opens(group);
+            this.timers = checker.timers();
+            this.timersDueBy = Instant.ofEpochMilli(checker.logMillis() + TIMER_MILLIS);
+        }
+
+        boolean isKnownToAll() {
+            int leader = world.leader(group.name());
+            return leader != 0
+                    && group.hosts().stream()
+                            .map(id -> world.host(id).running(group.name()))
+                            .allMatch(open -> open != null
+                                    && Placement.hostOf(open.node().replica().leader()) == leader
+                                    && isCaughtUp(open));
+        }
+
+        private boolean isCaughtUp(HostedGroup.Open<?, ?, ?> open) {
+            GroupMachine machine = GroupMachine.of(open);
+            Instant timer = open.machine() instanceof StateMachine<?, ?> timed ? timed.nextTimer() : null;
+            return (machine == null || machine.count == checker.history().size())
+                    && (timer == null || timer.isAfter(timersDueBy));
+        }
+    }
+
+    /** Checks that a read and a command succeed at every member of every group, when all calls are made at once. */
+    void checkAllServe() {
+        callAll().forEach(this::awaitSuccess);
+        awaitNoCalls();
+    }
+
+    /**
+     * Does the same as {@link #checkAllServe} for groups that have leaders and no faults. Most calls may then not even wait for a heartbeat.
+     */
+    void checkAllServePromptly() {
+        List<CompletableFuture<Long>> calls = callAll();
+        int rounds = 1 + groups().size() / GROUPS_PER_HEARTBEAT;
+        world.await(
+                "half of the calls to healthy groups complete",
+                world.timing.heartbeat().multipliedBy(rounds),
+                () -> 2 * calls.stream().filter(CompletableFuture::isDone).count() >= calls.size());
+        world.await(
+                "all calls to healthy groups complete",
+                elections(HEALED_ELECTIONS),
+                () -> calls.stream().allMatch(CompletableFuture::isDone));
+        calls.forEach(this::awaitSuccess);
+        awaitNoCalls();
+    }
+
+    private List<CompletableFuture<Long>> callAll() {
+        List<CompletableFuture<Long>> calls = new ArrayList<>();
+        for (GroupEntry group : groups()) {
+            for (int host : group.hosts()) {
+                calls.add(world.read(host, group.name(), world.timing.callDeadline()));
+                calls.add(world.propose(host, group.name()));
+            }
+        }
+        return calls;
+    }
+
+    private void awaitSuccess(CompletableFuture<?> call) {
+        try {
+            world.await(call);
+        } catch (CompletionException e) {
+            throw new AssertionError("liveness: a call fails without a fault: " + e.getCause() + "\n" + world, e);
+        }
+    }
+
+    /** Cuts the power of all hosts that have intact disks, and checks that the groups resume from their journals. */
+    void checkAllResume() {
+        world.up().stream().filter(host -> !host.disk.isDamaged()).forEach(SimulatedHost::losePower);
+        heal();
+        checkAllChoose(true);
+        checkAllServe();
+    }
+
+    /**
+     * {@return whether a snapshot transfer prevents the deletion of old segments} For half a minute, the sender of a
+     * snapshot keeps the log entries that follow that snapshot. Journal compaction copies these entries to new segments
+     * only if the group is not the catalog and the disk has no corruption.
+     */
+    private static boolean keepsLogInPlace(SimulatedHost host) {
+        return host.runtime().catalogNode().assembly().transfers().lowestNeeded(0) != Long.MAX_VALUE
+                || (host.disk.isDamaged()
+                        && host.runtime().groups().stream()
+                                .map(HostedGroup::running)
+                                .anyMatch(open -> open != null
+                                        && open.node().assembly().transfers().lowestNeeded(0) != Long.MAX_VALUE));
+    }
+
+    /**
+     * Creates an additional group that keeps writing, and checks that all current journal segments are eventually
+     * deleted.
+     */
+    void checkJournalsAreShort() {
+        List<? extends SimulatedHost> hosts = world.up();
+        SimulatedHost first = hosts.get(0);
+        world.await(first.calls().create(world.fillerType(first), FILLER, hosts.size()));
+
+        world.await(
+                "no log is kept for a transfer",
+                onSlowestClock(SimulatedHosts.TIMEOUT),
+                () -> hosts.stream().noneMatch(HostRecovery::keepsLogInPlace));
+        Map<SimulatedHost, List<String>> old = new LinkedHashMap<>();
+        hosts.forEach(host -> old.put(host, host.segments()));
+        for (long written = 0; !old.isEmpty(); written += world.segmentBytes) {
+            Checks.check(
+                    written < 4 * world.retention.snapshotEveryBytes() + 12L * world.segmentBytes,
+                    () -> "compaction: old segments are not deleted: " + old + " " + world);
+            world.write(first.id, FILLER, 1);
+            old.entrySet().removeIf(one -> one.getKey().segments().stream().noneMatch(one.getValue()::contains));
+        }
+    }
+}

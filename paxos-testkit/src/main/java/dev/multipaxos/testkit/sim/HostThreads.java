@@ -1,0 +1,141 @@
+package dev.multipaxos.testkit.sim;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.multipaxos.runtime.host.HostRuntime;
+import dev.multipaxos.runtime.host.WorkerPool;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+
+/** The threads of one run of a host's process. Each step of a thread is one event. */
+final class HostThreads {
+
+    static final String LOOP = "loop";
+    static final String STORAGE = "storage";
+
+    private static final int STEP_MICROS = 300;
+    private static final int FORCE_MICROS = 2_000;
+    private static final int SLOW_STEPS = 16; // with a slow disk or state machine, one in this many steps is slow
+
+    /** One step of a thread. */
+    interface Work {
+        void run() throws IOException;
+    }
+
+    private final SimulatedHosts<?> world;
+    private final SimulatedHost host;
+    private final HostRuntime runtime;
+    private final int life;
+    private final Map<String, Worker> workers = new LinkedHashMap<>();
+    private final Worker loop;
+    private boolean isForcing;
+    private long idleAt;
+
+    HostThreads(SimulatedHosts<?> world, SimulatedHost host, HostRuntime runtime) {
+        this.world = world;
+        this.host = host;
+        this.runtime = runtime;
+        this.life = host.life();
+        loop = new Worker(
+                Event.Kind.TURN,
+                () -> runtime.hasMail()
+                        || runtime.nextTickNanos() <= host.clock().nanoTime(),
+                host::turn);
+        workers.put(LOOP, loop);
+        workers.put(
+                STORAGE,
+                new Worker(
+                        Event.Kind.SYNCED,
+                        () -> isForcing || runtime.storage().hasWork() || idleAt <= world.now(),
+                        this::store));
+        for (WorkerPool pool : runtime.crews()) {
+            workers.put(pool.name(), new Worker(Event.Kind.EXECUTED, pool::hasWork, () -> work(pool)));
+        }
+    }
+
+    List<String> names() {
+        return List.copyOf(workers.keySet());
+    }
+
+    /** Stalls one thread until the given time. */
+    void stall(String thread, long until) {
+        requireNonNull(workers.get(thread), thread).stalledUntil = until;
+    }
+
+    void wakeLoop() {
+        loop.wake();
+    }
+
+    /** Wakes the threads that have work, and repeats that at every tick of the host's clock. */
+    void tick() {
+        workers.values().forEach(Worker::wake);
+        long micros = host.clock().micros(world.timing.tick().toNanos());
+        world.at(world.now() + micros, Event.Kind.TICK, host, life, 0, () -> {
+            host.checkOpenedGroups();
+            tick();
+        });
+    }
+
+    private void store() throws IOException {
+        if (isForcing) {
+            isForcing = false;
+            runtime.storage().sync();
+        } else if (runtime.storage().hasWork()) {
+            isForcing = true;
+            runtime.storage().write();
+        } else {
+            runtime.storage().idle();
+        }
+        idleAt = world.now() + world.timing.heartbeat().toNanos() / 1_000;
+    }
+
+    private void work(WorkerPool pool) {
+        for (int left = 1 << world.random.nextInt(7); left > 0 && pool.hasWork() && !host.disk.hasFailed(); left--) {
+            pool.work();
+        }
+    }
+
+    /** Simulates a thread. When it has work, it runs its next step after a random delay. */
+    private final class Worker {
+        private final Event.Kind kind;
+        private final BooleanSupplier hasWork;
+        private final Work step;
+        private boolean isDue;
+        private long stalledUntil;
+
+        Worker(Event.Kind kind, BooleanSupplier hasWork, Work step) {
+            this.kind = kind;
+            this.hasWork = hasWork;
+            this.step = step;
+        }
+
+        void wake() {
+            if (!isDue && stalledUntil <= world.now() && hasWork.getAsBoolean()) {
+                isDue = true;
+                world.at(world.now() + 1 + world.random.nextLong(delayMicrosMax()), kind, host, life, 0, this::run);
+            }
+        }
+
+        private long delayMicrosMax() {
+            Fault slowness = kind == Event.Kind.SYNCED ? Fault.SLOW_DISK : Fault.SLOW_STATE_MACHINE;
+            if (kind != Event.Kind.TURN && world.injects(slowness) && world.random.nextInt(SLOW_STEPS) == 0) {
+                world.observer().struck(slowness);
+                return world.elections(1).toNanos() / 1_000;
+            }
+            return kind == Event.Kind.SYNCED ? FORCE_MICROS : STEP_MICROS;
+        }
+
+        private void run() {
+            isDue = false;
+            if (stalledUntil <= world.now()) {
+                host.guarded(step);
+                if (host.life() == life) {
+                    workers.values().forEach(Worker::wake);
+                }
+            }
+        }
+    }
+}

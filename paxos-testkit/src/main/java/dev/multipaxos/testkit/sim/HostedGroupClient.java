@@ -1,0 +1,57 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.wire.catalog.GroupEntry;
+
+/** A remote client of one group on hosts. */
+final class HostedGroupClient extends RemoteClient {
+
+    private static final int PAUSE_MICROS_MAX = 60_000;
+
+    private final WorkloadHosts world;
+    private final WorkloadGroup group;
+    private final HostLoad load;
+
+    HostedGroupClient(WorkloadHosts world, WorkloadGroup group, HostLoad load) {
+        super(
+                world,
+                group.load,
+                new Pace(PAUSE_MICROS_MAX, world.elections(2).toNanos() / 1_000, SessionRules.STANDARD.window()),
+                world.random.split(),
+                FIRST_ID);
+        this.world = world;
+        this.group = group;
+        this.load = load;
+    }
+
+    @Override
+    boolean mayAsk() {
+        return load.mayAsk();
+    }
+
+    @Override
+    void asked(Load.Call call, boolean isRead) {
+        group.asked(call, isRead);
+    }
+
+    @Override
+    Consistency consistency(long frame) {
+        return Consistency.LINEARIZABLE;
+    }
+
+    @Override
+    int hostedGroup() {
+        return group.checker.id;
+    }
+
+    /** While faults are injected, the client goes on calling a removed group, which must not serve it. */
+    @Override
+    boolean isObsolete() {
+        if (!world.isCalm() || world.up().isEmpty()) {
+            return false;
+        }
+        GroupEntry entry = world.catalog().group(hostedGroup());
+        return entry == null || entry.ending();
+    }
+}

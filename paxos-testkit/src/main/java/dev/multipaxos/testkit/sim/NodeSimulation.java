@@ -1,0 +1,416 @@
+package dev.multipaxos.testkit.sim;
+
+import static dev.multipaxos.testkit.sim.Checks.check;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.peer.PeerFrames;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** A {@link Simulation} of one group of standalone nodes. */
+final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements SimulationRun {
+
+    // One in eight frames is decoded and checked even if the run is not traced.
+    private static final int DECODED_MASK = 7;
+    // one run in this many also searches for a linearization without using the log
+    static final int BLIND_SEARCHES = 8;
+    /**
+     * Extra time that is allowed for the repair of a disk. A repair waits while a snapshot transfer is in progress, and
+     * for 30 s after the transfer. Those 30 s are measured on a clock that runs fifty times as fast as the simulation.
+     */
+    private static final long REPAIR_MICROS = 1_200_000;
+
+    private static final long QUIET_MICROS = 40_000_000; // the sender of a snapshot forgets the receiver after 30 s
+
+    private final long seed;
+
+    private final SplittableRandom random;
+    private final SplittableRandom restarts;
+    private final FaultHook faultHook;
+    private final Swarm swarm;
+    private final Load<?, ?> load;
+    private final InvariantChecker invariantChecker;
+    private final SimulatedNetwork network;
+    private final List<SimulatedNode> nodes = new ArrayList<>();
+    private final MemberChanges changes;
+    private final ImpostorFaults impostorFaults;
+    private final ForeignStateFaults foreignState;
+    private final NodeChaos chaos;
+    private final Clients clients;
+    private final Observer observer;
+
+    NodeSimulation(long seed, SimulationConfig config, Workload<?, ?> workload, FaultHook faultHook) {
+        this.seed = seed;
+
+        this.random = new SplittableRandom(seed);
+        this.faultHook = faultHook;
+        this.swarm = Swarm.draw(random, config, seed, workload.commandBytesMax());
+        this.observer = new Observer(swarm.nodes());
+        this.load = new Load<>(workload, swarm.paddingBytesMax(), random.split(), this::now);
+        this.invariantChecker = new InvariantChecker(
+                swarm.configuration(), swarm.parameters().alpha(), swarm.nodes(), swarm.sessions(), load, observer);
+        this.network = new SimulatedNetwork(
+                this, swarm.nodes(), SimulatedNetwork.Latency.upTo(swarm.delayMicros()), random.split());
+        Arrays.stream(Fault.values())
+                .filter(fault -> fault.affectsFrames() && swarm.drew(fault))
+                .forEach(fault -> network.enable(fault, swarm.probability(), !swarm.has(fault)));
+        for (int id = 1; id <= swarm.nodes(); id++) {
+            nodes.add(new SimulatedNode(this, swarm, random.split(), invariantChecker, id));
+        }
+        this.changes = new MemberChanges(this, swarm, invariantChecker);
+        this.impostorFaults = new ImpostorFaults(this, swarm, invariantChecker);
+        this.foreignState = new ForeignStateFaults(this, swarm);
+        this.chaos = new NodeChaos(this, swarm, config, random.split());
+        this.clients = new Clients(this, swarm, random.split(), invariantChecker, config.commandsMax());
+        this.restarts = random.split();
+    }
+
+    @Override
+    public SimulatedCluster<?> cluster() {
+        return this;
+    }
+
+    @Override
+    public String describe() {
+        return swarm.toString();
+    }
+
+    @Override
+    public Result run(long maxEvents) {
+        nodes.forEach(SimulatedNode::start);
+        clients.plan();
+        chaos.plan();
+        while (events() < maxEvents) {
+            step();
+        }
+        if (!swarm.unbounded()) {
+            heal();
+        }
+        load.check(seed % BLIND_SEARCHES == 0);
+        return result(seed, invariantChecker.executed());
+    }
+
+    @Override
+    public void end() {
+        load.end();
+    }
+
+    @Override
+    public Throwable reason(Throwable caught) {
+        return load.reason(caught);
+    }
+
+    @Override
+    public Violation.Scene scene() {
+        return new Violation.Scene(
+                describe(), nodes.size(), 0, swarm.faults(), chaos.strikes(), clients.asked(), observer.trace());
+    }
+
+    @Override
+    void afterEvent() {
+        load.rethrow();
+    }
+
+    // ---- frames ----
+
+    @Override
+    long sent(int from, int to, SimulatedNetwork.Parcel parcel) {
+        Message message = parcel.message();
+        if (message == null) {
+            observer.hit(Situation.FORWARDED);
+            return 0;
+        }
+        return observer.sent(from, to, message);
+    }
+
+    @Override
+    Bytes arrives(SimulatedNetwork.Flight flight) {
+        int from = flight.from();
+        int to = flight.to();
+        Message message = flight.parcel().message();
+        if (message != null) {
+            boolean earlierLife = node(from).life() != flight.life();
+            observer.arrives(flight.number(), from, to, message, flight.again(), earlierLife, node(to).replica());
+        }
+        boolean decodes = isWatched() || (flight.crc() & DECODED_MASK) == 0;
+        return decodes ? decoded(from, to, flight.frame(), message) : flight.frame();
+    }
+
+    /** Checks that a frame decodes to the message that was sent. A test may substitute another message. */
+    private Bytes decoded(int from, int to, Bytes frame, @Nullable Message sent) {
+        Bytes[] result = {frame};
+        try {
+            PeerCodec.decode(frame, new PeerFrames() {
+                @Override
+                public void onMessage(Envelope envelope, Message message) {
+                    check(envelope);
+                    Checks.check(
+                            message.equals(sent), () -> "codec: " + sent + " was sent, but " + message + " arrived");
+                    Message arrives = faultHook.arrives(from, to, message);
+                    if (arrives != message) {
+                        Bytes head = PeerCodec.head(envelope, arrives);
+                        Bytes body = PeerCodec.body(arrives);
+                        result[0] = SimulatedTransport.frame(head, body);
+                    }
+                }
+
+                @Override
+                public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
+                    check(envelope);
+                    observer.at(to, Step.Kind.NOTE, () -> from + " → " + to + "  " + controlMessage);
+                }
+
+                private void check(Envelope envelope) {
+                    Checks.check(
+                            envelope.from() == from && envelope.to() == to,
+                            () -> "codec: a frame from " + from + " to " + to + " arrived with " + envelope);
+                }
+            });
+        } catch (WireException e) {
+            throw new AssertionError("codec: an encoded frame cannot be decoded", e);
+        }
+        return result[0];
+    }
+
+    @Override
+    boolean endsAtHandshake(int connector, int target) {
+        return impostorFaults.haveMet(node(connector), node(target));
+    }
+
+    // ---- services for the components ----
+
+    @Override
+    Observer observer() {
+        return observer;
+    }
+
+    /**
+     * {@return whether every message must be decoded, which is the case if the run is traced or a test may modify
+     * messages}
+     */
+    private boolean isWatched() {
+        return observer.trace() != null || faultHook != FaultHook.NONE;
+    }
+
+    FaultHook faultHook() {
+        return faultHook;
+    }
+
+    Clients clients() {
+        return clients;
+    }
+
+    Load<?, ?> load() {
+        return load;
+    }
+
+    MemberChanges changes() {
+        return changes;
+    }
+
+    ImpostorFaults impostorFaults() {
+        return impostorFaults;
+    }
+
+    ForeignStateFaults foreignState() {
+        return foreignState;
+    }
+
+    @Override
+    SimulatedNetwork network() {
+        return network;
+    }
+
+    @Override
+    List<SimulatedNode> nodes() {
+        return nodes;
+    }
+
+    /** Stops a node permanently. */
+    private void stopPermanently(SimulatedNode node) {
+        if (node.isUp()) {
+            crash(node, true);
+        }
+        node.pauseUntil(Long.MAX_VALUE);
+    }
+
+    @Override
+    void restartLater(SimulatedNode node) {
+        long down = isCalm() ? 1 : 1 + restarts.nextInt(20 * swarm.parameters().electionTicks() * Swarm.TICK_MICROS);
+        at(now() + down, Event.Kind.START, node, 0, 0, node::start);
+    }
+
+    // ---- healing ----
+
+    /**
+     * Brings enough nodes back into service to form every kind of quorum, and checks that those nodes make progress.
+     * Sometimes all nodes are brought back.
+     */
+    private void heal() {
+        calmDown();
+        network.heal();
+        long electionMicros = (long) swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
+        Repairs repairs = new Repairs(this, 20 * electionMicros);
+        List<SimulatedNode> offline = new ArrayList<>(repairs.lost()); // Lost nodes stay offline: they cannot restart.
+        List<SimulatedNode> sound = new ArrayList<>(repairs.sound());
+        boolean sameMembers = !swarm.drew(Fault.NEW_MEMBERS);
+        int more = sameMembers ? random.nextInt(1 + sound.size() - swarm.needed()) : 0;
+        boolean founded = nodes.stream().allMatch(SimulatedNode::isConfirmed); // bootstrap may need all nodes
+        while (founded && more-- > 0) {
+            offline.add(sound.remove(random.nextInt(sound.size())));
+        }
+        List<SimulatedNode> healed = new ArrayList<>(nodes);
+        healed.removeAll(offline);
+        for (SimulatedNode gone : offline) {
+            if (gone.impostor() != null) {
+                continue;
+            }
+            stopPermanently(gone);
+        }
+        healed.forEach(SimulatedNode::awake);
+        changes.cancel();
+        impostorFaults.restartImpostors(healed);
+        observer.world(() -> "healed: " + healed);
+        long slots =
+                // The number of slots that a node may have to catch up on, plus one slot for each pending call.
+                invariantChecker.executed() + clients.open().size() + 1;
+        long bound = 200 * electionMicros + 20L * Swarm.TICK_MICROS * slots + swarm.transferMicros();
+        await(bound, "identity: every impostor is rejected and stops", healed, impostorFaults::areGone);
+        await(
+                bound + MemberChanges.FORGOTTEN_MICROS,
+                "membership: a change completes, and removed nodes stop",
+                healed,
+                () -> {
+                    healed.removeIf(SimulatedNode::isGone);
+                    return changes.areSettled(healed);
+                });
+        nodes.stream().filter(changes::isForgotten).forEach(gone -> {
+            healed.remove(gone);
+            stopPermanently(gone);
+        });
+        long[] askAgainAt = {now()}; // a call may fail because its session has expired, so retry
+        List<SimulatedNode> proposing = new ArrayList<>(healed);
+        List<SimulatedNode> reading = new ArrayList<>(healed);
+        await(
+                bound,
+                "liveness: in a healed cluster, all nodes execute a command from every member,"
+                        + " and every member serves a read",
+                healed,
+                () -> {
+                    if (now() >= askAgainAt[0]) {
+                        askAgainAt[0] = now() + 20 * electionMicros;
+                        Duration deadline = Duration.ofNanos(20_000 * electionMicros);
+                        List.copyOf(proposing)
+                                .forEach(node -> clients.propose(node, deadline, () -> proposing.remove(node)));
+                        List.copyOf(reading).forEach(node -> clients.read(node, deadline, () -> reading.remove(node)));
+                    }
+                    return proposing.isEmpty()
+                            && reading.isEmpty()
+                            && healed.stream().allMatch(SimulatedNode::isCaughtUp);
+                });
+        await(bound, "liveness: a healed cluster responds to every remote client", healed, clients::areServed);
+        await(
+                bound + REPAIR_MICROS,
+                "repair: data lost on a corrupted disk is recovered from the peers, and the disk is intact" + " again",
+                healed,
+                () -> repairs.areDone(now()));
+        // messages from earlier elections may still arrive
+        long settled = now() + network.flightMicrosMax() + 10 * electionMicros;
+        await(
+                bound,
+                "liveness: a healed cluster has one leader, which has the highest priority"
+                        + " among the eligible nodes",
+                healed,
+                () -> now() > settled && isWanted(leader(healed), healed));
+        await(
+                bound,
+                "liveness: every call at a member completes by its deadline",
+                healed,
+                () -> clients.open().isEmpty());
+        checkStableLeader(healed, 20 * electionMicros);
+        await(
+                bound,
+                "liveness: every node executes all chosen slots",
+                healed,
+                () -> healed.stream().allMatch(SimulatedNode::isCaughtUp)); // session keep-alives continually add slots
+        checkEqualStates(healed);
+        if (LeakCheck.canScan()) {
+            clients.disconnect();
+            checkNoLeaks(healed);
+        }
+    }
+
+    private void await(long bound, String what, List<SimulatedNode> healed, BooleanSupplier reached) {
+        long until = now() + bound;
+        while (!reached.getAsBoolean()) {
+            check(now() <= until, () -> what + " within " + bound / 1_000 + " ms: " + healed);
+            step();
+        }
+    }
+
+    private static @Nullable SimulatedNode leader(List<SimulatedNode> healed) {
+        List<SimulatedNode> leaders =
+                healed.stream().filter(SimulatedNode::isLeader).toList();
+        return leaders.size() == 1 ? leaders.get(0) : null;
+    }
+
+    private static boolean isWanted(@Nullable SimulatedNode leader, List<SimulatedNode> healed) {
+        return leader != null
+                && healed.stream().noneMatch(other -> other.priority() > leader.priority() && other.canLead());
+    }
+
+    private void checkStableLeader(List<SimulatedNode> healed, long micros) {
+        Ballot highest = Ballot.ZERO;
+        for (SimulatedNode node : healed) {
+            highest = node.isLeader() ? highest.max(node.ledBallot()) : highest;
+        }
+        Ballot stays = highest;
+        long until = now() + micros;
+        while (now() <= until) {
+            step();
+        }
+        SimulatedNode leader = leader(healed);
+        check(
+                leader != null && leader.ledBallot().equals(stays),
+                () -> "liveness: a leader that all nodes can reach keeps its ballot, " + stays + ": " + healed);
+    }
+
+    /**
+     * Checks for leaks. State that belongs to work in progress varies between scans, while leaked state appears in
+     * every scan.
+     */
+    private void checkNoLeaks(List<SimulatedNode> healed) {
+        for (SimulatedNode node : healed) {
+            LeakCheck leakCheck = new LeakCheck();
+            long pause = Swarm.TICK_MICROS;
+            for (long end = now() + QUIET_MICROS; now() < end && !leakCheck.areNone(); pause += pause / 4) {
+                long until = now() + random.nextLong(pause);
+                while (now() <= until) {
+                    step();
+                }
+                leakCheck.scan(node.parts());
+            }
+            check(leakCheck.areNone(), () -> "quiet means empty: " + node + " has fields that are " + leakCheck);
+        }
+    }
+
+    private void checkEqualStates(List<SimulatedNode> healed) {
+        for (SimulatedNode node : healed) {
+            check(
+                    node.machine().hash() == healed.get(0).machine().hash(),
+                    () -> "equal states: " + invariantChecker.executed() + " slots were executed, " + healed);
+            node.machine().compareState();
+        }
+    }
+}

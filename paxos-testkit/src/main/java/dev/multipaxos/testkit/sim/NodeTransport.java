@@ -1,0 +1,79 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.peer.PeerFrames;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The transport of a standalone node. The node's wiring names the protocol message in each frame. */
+final class NodeTransport extends SimulatedTransport {
+
+    private final SimulatedNode node;
+    // the last snapshot chunk sent, by receiver
+    private final Map<Integer, ControlMessage.SnapshotChunk> parts = new HashMap<>();
+    private @Nullable Message nextMessage; // the content of the next frame, if it is a protocol message
+
+    NodeTransport(SimulatedNetwork network, SimulatedNode node) {
+        super(network, node);
+        this.node = node;
+    }
+
+    /** Sets the protocol message that the next frame carries. */
+    void nextMessage(Message message) {
+        nextMessage = message;
+    }
+
+    @Override
+    SimulatedNetwork.Parcel parcel(int peer, Bytes frame) {
+        Message message = nextMessage;
+        nextMessage = null;
+        if (message == null && node.simulation().foreignState().isJoiner(peer)) {
+            Checks.check(
+                    !(controlMessage(frame) instanceof ControlMessage.SnapshotRequest),
+                    () -> "foreign state: " + node + " fetches the snapshot of a node that is not a member");
+        }
+        return new SimulatedNetwork.Parcel(frame, message, "", false);
+    }
+
+    @Override
+    SimulatedNetwork.Parcel bulkParcel(int peer, Bytes frame) {
+        noticeRepeat(peer, frame);
+        return new SimulatedNetwork.Parcel(frame, null, "", false);
+    }
+
+    private void noticeRepeat(int peer, Bytes frame) {
+        if (controlMessage(frame) instanceof ControlMessage.SnapshotChunk part) {
+            ControlMessage.SnapshotChunk before = parts.put(peer, part);
+            if (before != null && before.id().equals(part.id()) && part.offset() <= before.offset()) {
+                node.observer().hit(Situation.TRANSFER_RESUMED);
+            }
+        }
+    }
+
+    /** {@return the control message in a frame, or null if the frame holds a protocol message} */
+    private static @Nullable ControlMessage controlMessage(Bytes frame) {
+        List<ControlMessage> found = new ArrayList<>();
+        try {
+            PeerCodec.decode(frame, new PeerFrames() {
+                @Override
+                public void onMessage(Envelope envelope, Message message) {}
+
+                @Override
+                public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
+                    found.add(controlMessage);
+                }
+            });
+        } catch (WireException e) {
+            throw new AssertionError("a frame that a node sent cannot be decoded: " + e, e);
+        }
+        return found.isEmpty() ? null : found.get(0);
+    }
+}

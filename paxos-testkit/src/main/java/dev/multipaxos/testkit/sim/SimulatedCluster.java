@@ -1,0 +1,180 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.bytes.Bytes;
+import java.util.List;
+import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The processes of a simulation, and the queue of events that drives them in one thread. The processes are either
+ * standalone nodes ({@link NodeSimulation}) or hosts ({@link SimulatedHosts}). Times are in microseconds.
+ *
+ * @param <P> the kind of process
+ */
+abstract class SimulatedCluster<P extends SimulatedProcess> {
+
+    private static final long HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
+
+    private final PriorityQueue<Event> queue = new PriorityQueue<>();
+    private long sequence;
+    private long now;
+    private boolean calm;
+    private long events;
+    private long traceHash;
+    private long elections;
+    private long crashes;
+    private @Nullable AssertionError found; // a violation from a context that swallows exceptions
+
+    /** {@return the processes, ordered by their ids, which start at 1} */
+    abstract List<P> nodes();
+
+    final P node(int id) {
+        return nodes().get(id - 1);
+    }
+
+    abstract SimulatedNetwork network();
+
+    abstract Observer observer();
+
+    /** Restarts a process after a random delay. */
+    abstract void restartLater(P node);
+
+    final void crash(SimulatedProcess node, boolean powerLost) {
+        crashes++;
+        node.note(Step.Kind.CRASH, () -> powerLost ? "loses power" : "is killed");
+        node.crash(powerLost);
+    }
+
+    // ---- frames
+
+    /** Observes a frame that enters the network, and returns the number that identifies the frame in the trace. */
+    abstract long sent(int from, int to, SimulatedNetwork.Parcel parcel);
+
+    /** Observes a frame that reaches a running process, and returns the bytes to deliver. */
+    abstract Bytes arrives(SimulatedNetwork.Flight flight);
+
+    /** {@return whether a process has stopped because of a handshake that both sides had accepted} */
+    boolean endsAtHandshake(int connector, int target) {
+        return false;
+    }
+
+    // ---- events
+
+    final long now() {
+        return now;
+    }
+
+    final void at(long time, Event.Kind kind, @Nullable SimulatedProcess node, int life, long detail, Runnable action) {
+        queue.add(new Event(time, sequence++, kind, node, life, detail, action));
+    }
+
+    /** Schedules an event in the environment after a delay. */
+    final void after(long micros, Runnable action) {
+        at(now + micros, Event.Kind.FAULT, null, 0, 0, action);
+    }
+
+    /** Runs the next event, and throws the first violation that has been found. */
+    final void step() {
+        Event event = queue.remove();
+        advanceTo(event.time());
+        SimulatedProcess node = event.node();
+        if (node != null) {
+            if (event.life() != 0 && event.life() != node.life()) {
+                return;
+            }
+            if (node.pausedUntil() > now) {
+                at(node.pausedUntil(), event.kind(), node, event.life(), event.detail(), event.action());
+                return;
+            }
+        }
+        events++;
+        traceHash = mix(
+                traceHash,
+                now ^ (long) event.kind().name().hashCode() << 40,
+                event.detail() ^ (node == null ? 0 : node.id()));
+        observer().event(progress(), now);
+        event.action().run();
+        afterEvent();
+        throwIfViolated();
+    }
+
+    abstract void afterEvent();
+
+    /** Runs all events up to the given time. */
+    final void runUntil(long time) {
+        while (!queue.isEmpty() && queue.element().time() <= time) {
+            step();
+        }
+        advanceTo(time);
+    }
+
+    /** Advances the clock without running events. */
+    final void advanceTo(long time) {
+        now = Math.max(now, time);
+    }
+
+    /**
+     * Reports a violation from a context in which throwing an exception would not end the run. For example, a node
+     * catches the exceptions of queries, and a future catches the exceptions of its callbacks. The run ends after the
+     * current event.
+     */
+    final void found(Throwable wrong) {
+        if (found == null) {
+            found = wrong instanceof AssertionError error ? error : new AssertionError(wrong.toString(), wrong);
+        }
+    }
+
+    /** {@return the first violation that was reported to {@link #found}, or else the given exception} */
+    final Throwable firstViolation(Throwable caught) {
+        return found == null ? caught : found;
+    }
+
+    final void throwIfViolated() {
+        if (found != null) {
+            throw found;
+        }
+    }
+
+    /** Ends the injection of faults. */
+    final void calmDown() {
+        calm = true;
+    }
+
+    final boolean isCalm() {
+        return calm;
+    }
+
+    // ---- counters
+
+    static long mix(long hash, long one, long other) {
+        long mixed = (hash ^ one) * HASH_MULTIPLIER;
+        mixed = (mixed ^ mixed >>> 32 ^ other) * HASH_MULTIPLIER;
+        return mixed ^ mixed >>> 29;
+    }
+
+    /** {@return how far the run has advanced, in the unit of the argument of {@link Simulation#run}} */
+    long progress() {
+        return events;
+    }
+
+    final long events() {
+        return events;
+    }
+
+    final void elected() {
+        elections++;
+    }
+
+    /** {@return the outcome of a run in which the given number of slots was executed} */
+    final Result result(long seed, long choices) {
+        return new Result(
+                seed,
+                events,
+                traceHash,
+                choices,
+                elections,
+                crashes,
+                now / 1_000,
+                observer().coverage());
+    }
+}

@@ -1,0 +1,21 @@
+package dev.multipaxos.testkit.sim;
+
+/** The part of a {@link Simulation} that differs between standalone nodes and hosts. */
+interface SimulationRun {
+
+    SimulatedCluster<?> cluster();
+
+    /** {@return the random choices of the run} */
+    String describe();
+
+    /** Injects faults until the cluster's progress reaches the limit, heals the cluster, and checks its recovery. */
+    Result run(long maxEvents);
+
+    /** Releases the resources of the state machines. */
+    void end();
+
+    /** {@return the first violation, which may be the cause of the exception that ended the run} */
+    Throwable reason(Throwable caught);
+
+    Violation.Scene scene();
+}
