@@ -149,7 +149,10 @@ final class HostView implements ProcessView {
 
     private Map<String, Object> detail(Row row) {
         Map<String, Object> fields = fields(row);
-        fields.put("failure", Objects.toString(row.group().failure(), ""));
+        Throwable failure = row.group().failure();
+        // The exception that wraps an exception of the state machine quotes the command, which the page must not show.
+        Throwable cause = failure == null ? null : Objects.requireNonNullElse(failure.getCause(), failure);
+        fields.put("failure", Objects.toString(cause, ""));
         NodeStatus replica = host.replicaStatus(row.group().name());
         if (replica != null) {
             fields.put("role", replica.role());

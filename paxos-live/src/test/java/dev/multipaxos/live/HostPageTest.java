@@ -66,6 +66,10 @@ class HostPageTest {
                             .count()
                     == 3);
 
+            assertThat(reports(page, new GroupQuery("", "z" + MARKUP)).toString())
+                    .as("the bytes of the command")
+                    .doesNotContain("ffffffff");
+
             Cluster.await(() -> get(page, "/ready").statusCode() == 200);
             assertThat(scene.pages).anyMatch(each -> get(each, "/health").body().contains("\"GROUPS_STOPPED\""));
             scene.hosts.get(1).close();

@@ -9,11 +9,15 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.multipaxos.HostListener;
 import dev.multipaxos.HostStatus;
+import dev.multipaxos.Membership;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.PaxosHost;
 import dev.multipaxos.StopSafety;
+import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.spi.DiskSpace;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -139,5 +143,29 @@ class HostMonitoringTest {
         assertThat(lines)
                 .filteredOn(line -> line.contains("host 1: the listener threw"))
                 .hasSizeBetween(2, 4);
+    }
+
+    @Test
+    void a_full_disk_makes_the_host_unready_and_is_not_logged_for_each_group() {
+        MemoryStorage disk = new MemoryStorage();
+        try (PaxosHost host = PaxosHost.builder()
+                .member(1, Membership.of("1=local:1"))
+                .storage(disk)
+                .transport(new LocalNetwork(1).transport(1))
+                .timing(Timing.defaults().withCallDeadline(Cluster.LONG))
+                .types(Hosts.COUNTER)
+                .start()) {
+            Hosts.all(GROUPS, i -> host.create(Hosts.COUNTER, "g" + i, 1).thenCompose(group -> group.propose(1L)));
+            Cluster.await(() -> isIdleAndHealthy(host.status()));
+
+            disk.pretend(new DiskSpace(DiskSpace.Level.FULL, 5));
+            assertThat(host.status().health().has(Reason.DISK_FULL)).isTrue();
+            Cluster.await(() ->
+                    lines.stream().anyMatch(line -> line.contains("was repeated") && line.contains("nearly full")));
+            assertThat(lines).filteredOn(line -> line.contains("nearly full")).hasSize(2);
+
+            disk.pretend(DiskSpace.PLENTY);
+            Cluster.await(() -> isIdleAndHealthy(host.status()));
+        }
     }
 }

@@ -223,7 +223,8 @@ public final class GroupSurvey {
         GroupStatus status = group.status();
         long amount = worst.severity();
         String text = switch (reason) {
-            case GROUPS_STOPPED -> PeerText.oneLine(String.valueOf(status.failure()));
+            // The outer exception quotes the command, which belongs only in the log.
+            case GROUPS_STOPPED -> PeerText.oneLine(String.valueOf(GroupWarnings.rootCause(status.failure())));
             case GROUPS_LEADERLESS -> "no leader for " + amount + " s, hosts " + status.hosts();
             case GROUPS_HANGING ->
                 (status.state() == State.OPENING ? "not open after " : "the state machine has not returned for ")

@@ -96,15 +96,20 @@ public final class GroupWarnings {
     private static String kind(Warning warning) {
         String kind = warning.log().getName() + " "
                 + NUMBERS.matcher(warning.pattern()).replaceAll("#");
-        Throwable root = warning.cause();
-        for (int i = 0; i < CAUSES_MAX && root != null && root.getCause() != null; i++) {
-            root = root.getCause();
-        }
+        Throwable root = rootCause(warning.cause());
         if (root == null) {
             return kind;
         }
         StackTraceElement[] stack = root.getStackTrace();
         return kind + " " + root.getClass().getName() + (stack.length == 0 ? "" : " " + stack[0]);
+    }
+
+    static @Nullable Throwable rootCause(@Nullable Throwable failure) {
+        Throwable root = failure;
+        for (int i = 0; i < CAUSES_MAX && root != null && root.getCause() != null; i++) {
+            root = root.getCause();
+        }
+        return root;
     }
 
     /** {@return a logging context without a prefix, whose warnings are counted for the given group} */
