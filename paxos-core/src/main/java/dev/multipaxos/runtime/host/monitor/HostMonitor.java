@@ -72,6 +72,7 @@ public final class HostMonitor {
         this.meters = new Meters(host, time);
         this.checkedNanos = time.nanoTime();
         this.healthLog = HealthLog.ofHost(host, () -> status().health(), checkedNanos);
+        journal.measureBy(meters);
         catalog.add(ListenerDispatcher.toMeters(host, meters));
     }
 
