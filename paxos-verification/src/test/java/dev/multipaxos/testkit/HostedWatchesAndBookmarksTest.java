@@ -17,26 +17,28 @@ import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.transport.netty.HostClient;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests watches, bookmarks and bounded staleness while a host's group rests, moves, restarts or is removed. */
 @Timeout(120)
 class HostedWatchesAndBookmarksTest {
-    private final Hosts hosts;
+    private final Hosts hosts = new Hosts(Path.of("unused")); // The hosts store their data in memory.
+    private final Map<Integer, MemoryStorage> disks = new HashMap<>();
     private final HostClient client;
     private final RemoteGroup<Long, Long> alice;
     private final List<Long> watched = new CopyOnWriteArrayList<>();
 
-    HostedWatchesAndBookmarksTest(@TempDir Path directory) {
-        hosts = new Hosts(directory);
-        hosts.start(1, 2, 3);
+    HostedWatchesAndBookmarksTest() {
+        IntStream.of(1, 2, 3).forEach(this::start);
+        await(() -> IntStream.of(1, 2, 3).allMatch(id -> hosts.get(id).status().catalogLeader() != 0));
         client = HostClient.builder().servers(hosts.address(1)).deadline(LONG).start();
         alice = counter("alice");
     }
@@ -45,6 +47,11 @@ class HostedWatchesAndBookmarksTest {
     void close() {
         client.close();
         hosts.close();
+    }
+
+    private void start(int id) {
+        hosts.settings = host -> host.storage(disks.computeIfAbsent(id, first -> new MemoryStorage()));
+        hosts.start(id);
     }
 
     private RemoteGroup<Long, Long> counter(String name) {
@@ -117,7 +124,7 @@ class HostedWatchesAndBookmarksTest {
         assertThat(hosts.counter(home, "alice").transferLeadership(home).join()).isEqualTo(home);
 
         hosts.stop(home);
-        hosts.start(home);
+        start(home);
         addAndAwaitWatch();
         assertThat(watched).isSorted().doesNotHaveDuplicates();
         assertThat(watch.ended()).isNotDone();
@@ -193,7 +200,7 @@ class HostedWatchesAndBookmarksTest {
 
         // Host 3 has not learned of the removal, and its replica is beyond the slot of the new bookmark.
         hosts.stop(1, 2);
-        hosts.start(3);
+        start(3);
         try (HostClient late =
                 HostClient.builder().servers(hosts.address(3)).deadline(LONG).start()) {
             var removed = late.group("alice", Codec.int64(), Codec.int64());
