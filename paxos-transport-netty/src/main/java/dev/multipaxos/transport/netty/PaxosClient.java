@@ -142,14 +142,14 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
         long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
         ListCall call = new ListCall(id, thread.deadlineNanos(defaultDeadline()), thread.budget(), thread.callbacks());
         submit(call);
-        return call.future();
+        return call;
     }
 
     private void submit(MembersCall<?> call) {
         try {
             thread.reserve(0);
         } catch (PaxosException refusal) {
-            call.future().completeExceptionally(refusal);
+            call.completeExceptionally(refusal);
             return;
         }
         thread.submit(call);

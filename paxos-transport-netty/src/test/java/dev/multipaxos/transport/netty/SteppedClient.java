@@ -92,18 +92,8 @@ public final class SteppedClient implements AutoCloseable {
     }
 
     ClientWatch<Object> watch(Consumer<Object> listener) {
-        ClientWatch.Asker<Object> asker = new ClientWatch.Asker<>() {
-            @Override
-            public ClientCall<Object> make(ClientCall.Request request) {
-                return call(request, "query", NO_DEADLINE);
-            }
-
-            @Override
-            public void send(ClientCall<Object> call) {
-                submit(call);
-            }
-        };
-        ClientWatch<Object> watch = new ClientWatch<>(asker, listener, callbacks);
+        ClientWatch<Object> watch =
+                new ClientWatch<>(request -> call(request, "query", NO_DEADLINE), this::submit, listener, callbacks);
         watch.ask();
         return watch;
     }

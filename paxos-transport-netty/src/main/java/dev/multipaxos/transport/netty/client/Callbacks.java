@@ -37,7 +37,7 @@ public final class Callbacks {
     /** Guards the client's calls. The event loop holds this lock except while it runs callbacks. */
     private final ReentrantLock calls = new ReentrantLock();
 
-    private final Queue<PendingCall> ended = new ConcurrentLinkedQueue<>();
+    private final Queue<PendingCall<?>> ended = new ConcurrentLinkedQueue<>();
     private final AtomicLong taken = new AtomicLong();
     private final AtomicBoolean watched = new AtomicBoolean();
     private final ThreadPoolExecutor threads;
@@ -84,7 +84,7 @@ public final class Callbacks {
     }
 
     /** Queues a finished call. The caller must hold the lock on {@link #calls}. */
-    void add(PendingCall call) {
+    void add(PendingCall<?> call) {
         ended.add(call);
     }
 
@@ -106,7 +106,7 @@ public final class Callbacks {
     /** Runs the queued callbacks on the current thread, possibly concurrently with the event loop. */
     public void serve() {
         boolean interrupted = Thread.interrupted(); // restored below, for the thread that closes the client
-        for (PendingCall call = ended.poll(); call != null; call = ended.poll()) {
+        for (PendingCall<?> call = ended.poll(); call != null; call = ended.poll()) {
             // A lost increment is harmless, because the watchdog only checks whether the counter has changed.
             taken.lazySet(taken.get() + 1);
             try {

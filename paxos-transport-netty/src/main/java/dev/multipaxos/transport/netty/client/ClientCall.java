@@ -11,13 +11,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's call. The same object serves as the call's future. A call ends exactly once, and later responses are
- * ignored. All state except the future is guarded by the lock on the client's calls. The event loop nearly always holds
- * that lock.
+ * A client's command or query.
  *
  * @param <R> the result type
  */
-public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, PendingCall {
+public final class ClientCall<R> extends PendingCall<R> implements NumberedCall {
 
     /**
      * What a call asks for.
@@ -58,10 +56,8 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
     long position;
 
     final Bytes payload;
-    final long deadlineNanos;
+
     private final Codec<R> answers;
-    private final ClientRequestBudget budget;
-    private final Callbacks callbacks;
 
     /** A command's sequence number in the session; 0 until one is assigned. */
     private long sequence;
@@ -76,9 +72,8 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
 
     private long sentNanos;
     private volatile boolean unwanted;
-    private boolean ended;
+
     private @Nullable Bytes answer;
-    private @Nullable Throwable failure;
 
     public ClientCall(
             String group,
@@ -88,15 +83,13 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
             Codec<R> answers,
             ClientRequestBudget budget,
             Callbacks callbacks) {
-        super(callbacks.loop());
+        super(deadlineNanos, payload.length(), budget, callbacks);
         this.group = group;
         this.request = request;
         this.known = request.known();
         this.payload = payload;
-        this.deadlineNanos = deadlineNanos;
+
         this.answers = answers;
-        this.budget = budget;
-        this.callbacks = callbacks;
     }
 
     public boolean isCommand() {
@@ -224,7 +217,7 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
      *     at least as new as the result. The slot is 0 if the server runs an earlier version that does not report it
      */
     void succeed(Bytes encoded, int hostedGroup, long slot) {
-        if (!ended) {
+        if (!hasEnded()) {
             Bookmark bookmark = request.bookmark();
             if (bookmark != null && hostedGroup != 0) {
                 bookmark.inGroup(hostedGroup).raise(slot); // Hosts always report the slot.
@@ -232,49 +225,14 @@ public final class ClientCall<R> extends ClientFuture<R> implements NumberedCall
                 bookmark.raise(slot == 0 ? Long.MAX_VALUE : slot);
             }
             answer = encoded;
-            end();
+            end(null);
         }
     }
 
     @Override
-    public void fail(Throwable why) {
-        if (!ended) {
-            failure = why;
-            end();
-        }
-    }
-
-    private void end() {
-        ended = true;
-        callbacks.add(this);
-    }
-
-    /**
-     * A call counts against the client's limits until this method runs, so those limits also bound the queue of pending
-     * callbacks.
-     */
-    @Override
-    public void completeFuture() {
-        budget.leave(payload.length());
-        Bytes encoded = answer;
-        if (encoded == null) {
-            completeExceptionally(Objects.requireNonNull(failure));
-            return;
-        }
-        R decoded;
+    R result() {
         try {
-            decoded = decode(encoded);
-            // The application's codec failed, for example on a missing class. Report it to the caller.
-        } catch (Throwable e) {
-            completeExceptionally(e);
-            return;
-        }
-        complete(decoded);
-    }
-
-    private R decode(Bytes encoded) {
-        try {
-            return answers.decode(encoded);
+            return answers.decode(Objects.requireNonNull(answer));
         } finally {
             Thread.interrupted(); // The codec may have set the interrupt flag, which would fail the callback.
         }

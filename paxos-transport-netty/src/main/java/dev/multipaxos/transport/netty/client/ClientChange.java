@@ -8,6 +8,7 @@ import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A client's pending request to change the membership. */
@@ -41,6 +42,11 @@ public final class ClientChange extends MembersCall<Set<Integer>> implements Mem
     @Override
     public Progress progress() {
         return progress;
+    }
+
+    @Override
+    public CompletableFuture<Set<Integer>> future() {
+        return this;
     }
 
     @Override

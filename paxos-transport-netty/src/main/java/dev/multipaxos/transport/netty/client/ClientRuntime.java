@@ -76,7 +76,7 @@ public final class ClientRuntime {
     }
 
     /** Queues a call; {@link #flush} sends it. */
-    public void add(PendingCall call) {
+    public void add(PendingCall<?> call) {
         if (closed) {
             call.failClosed();
         } else if (call instanceof ClientCall<?> request) {

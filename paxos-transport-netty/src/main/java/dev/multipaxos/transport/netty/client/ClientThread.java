@@ -7,6 +7,7 @@ import dev.multipaxos.transport.netty.tls.Certificates;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -33,7 +34,7 @@ public final class ClientThread {
     private final ClientRequestBudget budget;
     private final Callbacks callbacks;
     private final ClientRuntime runtime;
-    private final Queue<PendingCall> submitted = new ConcurrentLinkedQueue<>();
+    private final Queue<PendingCall<?>> submitted = new ConcurrentLinkedQueue<>();
     private final Set<ClientWatch<?>> watches = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean handOverPending = new AtomicBoolean();
     private volatile boolean closed;
@@ -86,11 +87,11 @@ public final class ClientThread {
     /** Registers a watch, so that it ends when the client is closed. */
     void register(ClientWatch<?> watch) {
         watches.add(watch);
-        watch.whenEnded(() -> watches.remove(watch));
+        CompletableFuture<Void> unused = watch.ended().whenComplete((nothing, failure) -> watches.remove(watch));
     }
 
     /** Queues a call and wakes the event loop. */
-    public void submit(PendingCall call) {
+    public void submit(PendingCall<?> call) {
         submitted.add(call);
         if (!handOverPending.get() && handOverPending.compareAndSet(false, true)) {
             try {
@@ -112,14 +113,14 @@ public final class ClientThread {
     }
 
     private void handOver() {
-        for (PendingCall call = submitted.poll(); call != null; call = submitted.poll()) {
+        for (PendingCall<?> call = submitted.poll(); call != null; call = submitted.poll()) {
             runtime.add(call);
         }
     }
 
     /** Fails the calls that the event loop will never take. May run on any thread. */
     private void failSubmitted() {
-        for (PendingCall call = submitted.poll(); call != null; call = submitted.poll()) {
+        for (PendingCall<?> call = submitted.poll(); call != null; call = submitted.poll()) {
             call.failClosed();
         }
         callbacks.serve();

@@ -10,6 +10,7 @@ import dev.multipaxos.wire.Digest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,19 +28,8 @@ public final class ClientWatch<R> implements Watch {
     private static final long PAUSE_MILLIS = 500;
     private static final long PAUSE_MILLIS_MAX = 32_000;
 
-    /** Creates and sends the watch's calls. */
-    public interface Asker<R> {
-        /**
-         * Creates a call without sending it.
-         *
-         * @throws PaxosException if the client is closed or has reached its limit of pending calls
-         */
-        ClientCall<R> make(ClientCall.Request request);
-
-        void send(ClientCall<R> call);
-    }
-
-    private final Asker<R> asker;
+    private final Function<ClientCall.Request, ClientCall<R>> make;
+    private final Consumer<ClientCall<R>> send;
     private final Consumer<? super R> listener;
     private final Callbacks callbacks;
     private final Freshness freshness = Freshness.of(Consistency.QUORUM).andAfter(new Bookmark());
@@ -51,8 +41,14 @@ public final class ClientWatch<R> implements Watch {
     private int failures; // consecutive failures
     private boolean warned; // since the last result
 
-    public ClientWatch(Asker<R> asker, Consumer<? super R> listener, Callbacks callbacks) {
-        this.asker = asker;
+    /** Creates a watch. {@code make} throws a {@link PaxosException} if the client is closed or overloaded. */
+    public ClientWatch(
+            Function<ClientCall.Request, ClientCall<R>> make,
+            Consumer<ClientCall<R>> send,
+            Consumer<? super R> listener,
+            Callbacks callbacks) {
+        this.make = make;
+        this.send = send;
         this.listener = listener;
         this.callbacks = callbacks;
         this.ended = new ClientFuture<>(callbacks.loop());
@@ -64,7 +60,7 @@ public final class ClientWatch<R> implements Watch {
         }
         ClientCall<R> next;
         try {
-            next = asker.make(ClientCall.Request.read(freshness, true, known));
+            next = make.apply(ClientCall.Request.read(freshness, true, known));
         } catch (PaxosException.Overloaded full) {
             retry(full);
             return;
@@ -74,7 +70,7 @@ public final class ClientWatch<R> implements Watch {
         }
         call = next;
         CompletableFuture<R> unused = next.whenComplete((answer, failure) -> onEnd(next, answer, failure));
-        asker.send(next);
+        send.accept(next);
         if (ended.isDone()) { // A concurrent close may have missed this call.
             next.giveUp();
         }
@@ -126,11 +122,6 @@ public final class ClientWatch<R> implements Watch {
 
     void fail(Throwable why) {
         ended.completeExceptionally(why);
-    }
-
-    /** Runs an action when the watch has ended. */
-    void whenEnded(Runnable action) {
-        CompletableFuture<Void> unused = ended.whenComplete((nothing, failure) -> action.run());
     }
 
     @Override

@@ -31,7 +31,7 @@ public final class CommandCalls {
 
     private final Route link;
     private final SubmitFrames frames;
-    private final ArrayDeque<ClientCall<?>> waiting = new ArrayDeque<>();
+    private final ArrayDeque<ClientCall<?>> waiting = new ArrayDeque<>(1);
 
     private final ClientSession<ClientCall<?>> session = new ClientSession<>(Limits.SESSION_WINDOW);
 

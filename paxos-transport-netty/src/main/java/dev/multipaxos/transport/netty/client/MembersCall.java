@@ -6,31 +6,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's pending request about the membership. All state except the future belongs to the thread that currently
- * owns the client's calls, which is nearly always its event loop.
+ * A client's pending request about the membership.
  *
  * @param <T> the result type
  */
-public abstract class MembersCall<T> implements PendingCall {
-
-    private final long deadlineNanos;
-    private final ClientRequestBudget budget;
-    private final Callbacks callbacks;
-    private final ClientFuture<T> future;
-    private boolean ended;
-    private @Nullable T result;
-    private @Nullable Throwable failure;
+public abstract class MembersCall<T> extends PendingCall<T> {
+    private @Nullable T value;
 
     MembersCall(long deadlineNanos, ClientRequestBudget budget, Callbacks callbacks) {
-        this.deadlineNanos = deadlineNanos;
-        this.budget = budget;
-        this.callbacks = callbacks;
-        this.future = new ClientFuture<>(callbacks.loop());
-    }
-
-    /** {@return the future of this call} */
-    public ClientFuture<T> future() {
-        return future;
+        super(deadlineNanos, 0, budget, callbacks);
     }
 
     /** {@return the request to send to the member now, or null if there is none} */
@@ -53,7 +37,7 @@ public abstract class MembersCall<T> implements PendingCall {
         if (leftNanos(nowNanos) <= 0) {
             expire(lastError);
         }
-        return ended;
+        return hasEnded();
     }
 
     long leftNanos(long nowNanos) {
@@ -68,38 +52,15 @@ public abstract class MembersCall<T> implements PendingCall {
         return false;
     }
 
-    boolean hasEnded() {
-        return ended;
-    }
-
     void succeed(T with) {
-        if (!ended) {
-            result = with;
-            end();
+        if (!hasEnded()) {
+            value = with;
+            end(null);
         }
     }
 
     @Override
-    public void fail(Throwable why) {
-        if (!ended) {
-            failure = why;
-            end();
-        }
-    }
-
-    private void end() {
-        ended = true;
-        callbacks.add(this);
-    }
-
-    @Override
-    public void completeFuture() {
-        budget.leave(0);
-        T known = result;
-        if (known == null) {
-            future.completeExceptionally(Objects.requireNonNull(failure));
-        } else {
-            future.complete(known);
-        }
+    T result() {
+        return Objects.requireNonNull(value);
     }
 }

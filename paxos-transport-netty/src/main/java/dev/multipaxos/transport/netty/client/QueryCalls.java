@@ -27,9 +27,10 @@ public final class QueryCalls {
 
     private final Route link;
     private final SubmitFrames frames;
-    private final ArrayDeque<ClientCall<?>> waiting = new ArrayDeque<>();
+    private final ArrayDeque<ClientCall<?>> waiting =
+            new ArrayDeque<>(1); // A client may have thousands of idle groups.
     /** The queries in flight, by the id of the frame that carried them. */
-    private final LongObjectHashMap<ClientCall<?>> inFlight = new LongObjectHashMap<>();
+    private final LongObjectHashMap<ClientCall<?>> inFlight = new LongObjectHashMap<>(2);
 
     QueryCalls(Route link, SubmitFrames frames) {
         this.link = link;

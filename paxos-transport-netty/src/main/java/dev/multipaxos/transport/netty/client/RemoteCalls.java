@@ -31,18 +31,11 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
     public Watch watch(C query, Consumer<? super R> listener) {
         Objects.requireNonNull(listener, "listener");
         Bytes payload = encode(query);
-        ClientWatch.Asker<R> asker = new ClientWatch.Asker<>() {
-            @Override
-            public ClientCall<R> make(ClientCall.Request request) {
-                return admit(request, payload, ClientSettings.DEADLINE_MAX);
-            }
-
-            @Override
-            public void send(ClientCall<R> call) {
-                thread.submit(call);
-            }
-        };
-        ClientWatch<R> watch = new ClientWatch<>(asker, listener, thread.callbacks());
+        ClientWatch<R> watch = new ClientWatch<>(
+                request -> admit(request, payload, ClientSettings.DEADLINE_MAX),
+                thread::submit,
+                listener,
+                thread.callbacks());
         thread.register(watch);
         watch.ask();
         return watch;

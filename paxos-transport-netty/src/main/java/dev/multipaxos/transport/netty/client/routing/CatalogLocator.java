@@ -12,7 +12,6 @@ import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Presence;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -42,7 +41,7 @@ final class CatalogLocator implements Locator, Route {
     private final GroupClient calls;
 
     /** The hosts on which the group has state for this client. */
-    private final Set<Integer> called = new HashSet<>();
+    private final Set<Integer> called = new TreeSet<>();
 
     private final Set<Integer> stopped = new TreeSet<>();
     private List<Integer> hosts = List.of();

@@ -5,9 +5,9 @@ import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.QueryCalls;
 import dev.multipaxos.transport.netty.client.Route;
 import dev.multipaxos.wire.client.ClientMessage;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The route to the nearest host of one group. That host is selected by a race: the client sends a
@@ -34,9 +34,9 @@ final class NearestHostRoute implements Route {
     private final Connector connector;
 
     /** The hosts that may still win the race. The set is non-empty exactly while {@link #raceNumber} is not 0. */
-    private final Set<Integer> runners = new HashSet<>();
+    private final Set<Integer> runners = new TreeSet<>();
 
-    private final Set<Integer> leftOut = new HashSet<>();
+    private final Set<Integer> leftOut = new TreeSet<>();
     private List<Integer> hosts = List.of();
 
     // The host that has all reads in flight, and the request id of the current race. Each is 0 if there is none.
