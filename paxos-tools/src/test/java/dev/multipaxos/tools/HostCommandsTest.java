@@ -130,15 +130,17 @@ class HostCommandsTest {
         assertThat(eventually("status", "--group", "7", "--json"))
                 .startsWith("{\"group\":\"7\",\"members\":[{\"id\":1,");
         assertThat(succeed("members").lines()).hasSize(3);
+
+        // The rotation comes first, because a host keeps its journal for a while after an operator's snapshot.
+        Files.writeString(keys, "new " + "2".repeat(64) + "\n", StandardOpenOption.APPEND);
+        assertThat(succeed("rotate-keys", "2")).contains("all files are encrypted with key 'new'");
+
         assertThat(succeed("snapshot", "2", "--group", NAME))
                 .startsWith("host 2 has a snapshot of group " + QUOTED + " up to slot");
         assertFails(1, "no command has been executed yet", "snapshot", "2", "--group", "unused");
         assertThat(succeed("snapshot").lines())
                 .hasSize(3)
                 .allMatch(line -> line.endsWith("has snapshots of the catalog and of 2 groups"));
-
-        Files.writeString(keys, "new " + "2".repeat(64) + "\n", StandardOpenOption.APPEND);
-        assertThat(succeed("rotate-keys", "2")).contains("all files are encrypted with key 'new'");
 
         assertFails(1, "there is no group named \"bo\\u000ab\"", "status", "--group", "bo\nb");
         assertFails(2, "is not a group", "status", "--group", "x".repeat(256));

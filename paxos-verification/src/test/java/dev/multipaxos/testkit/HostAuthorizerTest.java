@@ -139,7 +139,11 @@ class HostAuthorizerTest {
 
             rule = (action, group) -> group.equals("open");
             assertThatThrownBy(() -> secret.read(Consistency.LOCAL, 0L).join()).hasMessageContaining("may not read");
-            // CLIENT
+            assertThatThrownBy(() -> client.group("absent", Codec.int64(), Codec.int64())
+                            .propose(1L)
+                            .join())
+                    .hasCauseInstanceOf(PaxosException.NotExecuted.class)
+                    .hasMessageContaining("denied by the authorizer");
         }
     }
 

@@ -310,7 +310,7 @@ class HostClientTest {
                         .start();
                 Operator operator = Operator.start(NettyTransport.tcp())) {
             await(() -> failure(client.propose(1L, brief)).contains("call its groups with HostClient"));
-            assertThat(failure(operator.status(hosts.address(1)))).contains("PaxosHost.status()");
+            assertThat(operator.hostStatus(hosts.address(1)).join().host()).isEqualTo(1);
             assertThat(host.status().running()).isTrue();
         }
         try (var node = PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
