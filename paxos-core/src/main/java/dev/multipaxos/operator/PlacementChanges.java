@@ -89,7 +89,17 @@ public final class PlacementChanges {
     }
 
     private void run(HostTask task, String group, int host, int number) throws IOException {
-        String address = selectHost(host);
+        ClusterSurvey survey = probe.survey(id -> false, false);
+        if (!probe.isCatalog()) {
+            throw new PaxosException.NotExecuted("the members are standalone nodes, not hosts");
+        }
+        List<Integer> ids =
+                survey.members().stream().map(ClusterSurvey.Entry::id).toList();
+        if (task == HostTask.MOVE && !ids.contains(number)) {
+            // The host would wait until its call deadline for the new host to join.
+            throw new PaxosException.NotExecuted("there is no host " + number + "; the hosts are " + ids);
+        }
+        String address = selectHost(survey, host);
         Operated response;
         try {
             response = send(address, task, group, host, number);
@@ -125,11 +135,7 @@ public final class PlacementChanges {
      * {@return the address of a responding host that knows the catalog's leader} The avoided host comes last, because a
      * host stops when it is retired.
      */
-    private String selectHost(int avoided) throws IOException {
-        ClusterSurvey survey = probe.survey(id -> false, false);
-        if (!probe.isCatalog()) {
-            throw new PaxosException.NotExecuted("the members are standalone nodes, not hosts");
-        }
+    private String selectHost(ClusterSurvey survey, int avoided) throws IOException {
         List<ClusterSurvey.Entry> hosts = survey.members().stream()
                 .filter(host -> !host.reachedAt().isEmpty())
                 .sorted(Comparator.comparing((ClusterSurvey.Entry host) -> host.id() == avoided)
