@@ -150,7 +150,8 @@ final class StatusCommand implements Callable<Integer> {
                 + (host == null
                         ? ""
                         : "groups " + host.groups() + ", leading " + host.leading()
-                                + (host.moving() > 0 ? ", moving " + host.moving() : "") + "  catalog: ")
+                                + (host.moving() > 0 ? ", moving " + host.moving() : "")
+                                + (status.membership().isWitness() ? ", witness" : "") + "  catalog: ")
                 + role(target, status) + "  slot "
                 + status.log().executedSlot() + (lacks > 0 ? ", lag " + lacks : "") + "  "
                 + (health.isReady() ? "ready" : "NOT READY")

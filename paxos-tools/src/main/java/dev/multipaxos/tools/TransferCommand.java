@@ -1,6 +1,7 @@
 package dev.multipaxos.tools;
 
 import dev.multipaxos.HostStatus;
+import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
 import java.io.IOException;
 import java.time.Duration;
@@ -86,9 +87,12 @@ final class TransferCommand implements Callable<Integer> {
     }
 
     private int transfer(Cluster cluster, Target target) throws IOException {
-        if (target.group() != null && member != 0) {
-            ClusterStatusProbe.of(target.operator().listMembers(cluster.addresses()))
-                    .member(target, member);
+        if (target.isHosts() && member != 0) {
+            ClusterSurvey survey = target.operator().listMembers(cluster.addresses());
+            int chosen = ClusterStatusProbe.of(survey).member(target, member);
+            if (survey.members().stream().anyMatch(entry -> entry.id() == chosen && entry.isWitness())) {
+                throw new CommandFailed(CommandFailed.FAILED, "host " + member + " is a witness, which cannot lead");
+            }
         }
         int leader = target.operator().transferLeadership(cluster.addresses(), member);
         if (output.isJson()) {
@@ -103,6 +107,10 @@ final class TransferCommand implements Callable<Integer> {
         if (target.isWholeHostCluster()) {
             output.progress(
                     "the groups keep their leaders: use --group for one group, or --from for all groups of a host");
+        }
+        if (target.isHosts() && member != 0 && target.id(leader) != member) {
+            throw new CommandFailed(
+                    CommandFailed.FAILED, "another host took over instead of host " + member + "; try again");
         }
         return 0;
     }
