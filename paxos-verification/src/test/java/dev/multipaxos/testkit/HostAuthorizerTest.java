@@ -10,8 +10,10 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.GroupListing;
 import dev.multipaxos.operator.Operator;
@@ -32,7 +34,6 @@ import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the permissions for single groups on a real host, which has the groups "open" and "secret". */
 class HostAuthorizerTest {
@@ -52,8 +52,7 @@ class HostAuthorizerTest {
     private volatile boolean permitsHostActions = true;
     private volatile BiPredicate<Authorizer.Action, String> rule = (action, group) -> group.equals("open");
 
-    HostAuthorizerTest(@TempDir Path directory) throws IOException {
-        Hosts hosts = new Hosts(directory);
+    HostAuthorizerTest() throws IOException {
         Authorizer authorizer = new Authorizer() {
             @Override
             public boolean permits(String client, Action action) {
@@ -65,8 +64,10 @@ class HostAuthorizerTest {
                 return rule.test(action, group);
             }
         };
-        this.address = hosts.address(1);
-        this.host = hosts.builder(1)
+        this.address = Ports.freeAddresses(1).get(0);
+        this.host = PaxosHost.builder()
+                .storage(new MemoryStorage())
+                .timing(Timing.defaults().withCallDeadline(Cluster.LONG))
                 .member(1, Membership.of("1=" + address))
                 .transport(NettyTransport.tcp().withAuthorizer(authorizer))
                 .types(COUNTER)

@@ -15,10 +15,12 @@ import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.Operator;
+import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -128,6 +130,40 @@ class HostOperatorTest {
                     .containsExactlyInAnyOrderElementsOf(names);
             assertThat(Hosts.all(names.size(), i -> operator.group(names.get(i)).snapshot(hosts.address(1))))
                     .allMatch(slot -> slot > 0);
+        }
+    }
+
+    @Test
+    void requests_work_after_a_restart_and_with_a_transport_that_has_no_links() throws IOException {
+        Transport netty = NettyTransport.tcp();
+        Transport withoutLinks = (Transport) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Transport.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("openLink") ? null : method.invoke(netty, arguments));
+        String address = hosts.address(1);
+        try (Operator oneShot = Operator.start(withoutLinks)) {
+            for (int run = 0; run < 2; run++) {
+                try (PaxosHost host = hosts.builder(1)
+                        .member(1, Membership.of("1=" + address))
+                        .types(COUNTER)
+                        .start()) {
+                    host.create(COUNTER, "alice")
+                            .thenCompose(group -> group.propose(1L))
+                            .join();
+
+                    assertThat(operator.group("alice")
+                                    .status(address)
+                                    .join()
+                                    .log()
+                                    .executedSlot())
+                            .isPositive();
+                    assertThat(Hosts.all(50, i -> oneShot.group("alice").status(address)))
+                            .allMatch(status -> status.node() == 1);
+                }
+                assertThatThrownBy(() -> operator.group("alice").status(address).join())
+                        .hasCauseInstanceOf(PaxosException.Unavailable.class);
+            }
         }
     }
 }
