@@ -17,6 +17,7 @@ final class WitnessSnapshotRequester {
     record Parts(Outbox outbox, Handshake handshake, Snapshots snapshots) {}
 
     private static final long REQUEST_INTERVAL_NANOS = 2_000_000_000;
+    private static final long URGENT_INTERVAL_NANOS = 200_000_000;
 
     private final Parts parts;
     private final Leadership leadership;
@@ -31,10 +32,11 @@ final class WitnessSnapshotRequester {
     /** Sends a request if one is due. */
     void sweep(long nowNanos) {
         long fromSlot = parts.snapshots().missing();
+        long interval = parts.snapshots().isAwaitedByHost() ? URGENT_INTERVAL_NANOS : REQUEST_INTERVAL_NANOS;
         int leader = leadership.leader();
         if (fromSlot > 0
                 && leader != 0
-                && nowNanos - lastRequestNanos >= REQUEST_INTERVAL_NANOS
+                && nowNanos - lastRequestNanos >= interval
                 && parts.handshake().levels(leader).covers(FeatureLevels.MEMBERS)) {
             lastRequestNanos = nowNanos;
             parts.outbox().send(leader, new ControlMessage.SnapshotWanted(fromSlot));

@@ -138,7 +138,8 @@ final class Quiescence {
             boolean isDeposed = heard != null && replica.ballot().isBelow(heard.ballot());
             return replica.isAtRest() && !isDeposed && hasQuorum(0);
         }
-        return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard);
+        boolean awaitsSnapshot = node.snapshots().missing() > 0; // A witness repeats its request during visits.
+        return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard) && !awaitsSnapshot;
     }
 
     /**

@@ -129,8 +129,9 @@ final class SnapshotSender {
     }
 
     /**
-     * Offers a witness a snapshot that covers this slot. No snapshot is taken just for the witness, because this node
-     * will eventually take a snapshot anyway.
+     * Offers a witness a snapshot that covers this slot. A standalone node takes no snapshot just for the witness,
+     * because it will eventually take one anyway. A group on a host does, because the witness's host has to copy the
+     * group's log in every compaction of its journal until the witness has the snapshot.
      */
     void onWanted(int to, long fromSlot) {
         try {
@@ -140,6 +141,8 @@ final class SnapshotSender {
             }
             if (id != null && id.slot() >= fromSlot) {
                 offer(to, id);
+            } else if (store instanceof HostedSnapshots) {
+                host.takeSnapshot(false);
             }
         } catch (StorageException e) {
             LOG.debug("node {} has no snapshot that it could send: {}", self, e.getMessage());

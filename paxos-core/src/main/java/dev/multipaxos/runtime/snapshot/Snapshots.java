@@ -70,6 +70,7 @@ public final class Snapshots {
     private boolean
             // Whether this node is a witness and awaits a member's snapshot that covers this node's log.
             awaitsMemberSnapshot;
+    private long awaitedSlot; // On a host, the slot that the snapshot for this witness must reach.
     private long begunPosition; // The journal position when the last attempt began.
     private volatile View view;
     private Supplier<EncryptionStatus> encryption = () -> EncryptionStatus.NONE;
@@ -282,7 +283,12 @@ public final class Snapshots {
      * snapshot}
      */
     public long missing() {
-        return awaitsMemberSnapshot ? view.slot() + 1 : 0;
+        return awaitsMemberSnapshot ? Math.max(view.slot() + 1, awaitedSlot) : 0;
+    }
+
+    /** {@return whether the compaction of a host's journal is waiting for the {@linkplain #missing missing} snapshot} */
+    public boolean isAwaitedByHost() {
+        return awaitsMemberSnapshot && awaitedSlot > view.slot();
     }
 
     private void begin() {
@@ -391,14 +397,17 @@ public final class Snapshots {
      * in progress, or if the node is still rebuilding state that its disk has lost.
      */
     public void onDue() {
-        if (!taking && !repair.isRebuilding()) {
+        if (apply.isWitness()) {
+            awaitedSlot = apply.executedUpTo();
+            awaitsMemberSnapshot |= awaitedSlot > view.slot();
+        } else if (!taking && !repair.isRebuilding()) {
             begin();
         }
     }
 
-    /** {@return whether a snapshot is in progress} */
+    /** {@return whether a snapshot is in progress, or this witness is waiting for the snapshot of a member} */
     public boolean isTaking() {
-        return taking;
+        return taking || awaitsMemberSnapshot;
     }
 
     /** {@return whether a later {@link #sweep} may start a snapshot to replace data that the disk has lost} */

@@ -188,7 +188,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             return new Answer(
                     0,
                     policy.shortage(named(wanted.name()), wanted.type(), wanted.replicas(), able),
-                    started < wanted.replicas() || (catalog.isUpgraded() && policy.unannounced() != 0));
+                    started < wanted.replicas() || policy.awaitsHosts());
         } else if (policy.undescribed() != 0
                 || (policy.unannounced() != 0 && policy.zones().isCrowded(founders))) {
             return joining(Math.max(policy.undescribed(), policy.unannounced()));
@@ -230,7 +230,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             return new Answer(
                     0,
                     policy.shortage(named(group.name()), group.type(), replicas, policy.hostsFor(group)),
-                    policy.unannounced() != 0);
+                    policy.awaitsHosts());
         } else if (hosts.equals(group.hosts())) {
             catalog.put(group.wanting(replicas));
         } else if (mayMove(group)) {

@@ -64,6 +64,11 @@ final class PlacementPolicy {
                 .orElse(0);
     }
 
+    /** {@return whether a catalog of format 2 is about to learn more about a reachable host} */
+    boolean awaitsHosts() {
+        return catalog.isUpgraded() && (unannounced() != 0 || undescribed() != 0);
+    }
+
     // ---- choices
 
     /** {@return the hosts for a new group; fewer than requested if there are not enough} */

@@ -404,7 +404,7 @@ class CatalogMachineTest {
      */
     @Test
     void random_logs_keep_the_rules_and_always_give_the_same_states() throws IOException {
-        assertThat(List.of(runRandomLogs(false), runRandomLogs(true))).containsOnly(499_815_429L);
+        assertThat(List.of(runRandomLogs(false), runRandomLogs(true))).containsOnly(4_098_127_064L);
     }
 
     private long runRandomLogs(boolean restores) throws IOException {
