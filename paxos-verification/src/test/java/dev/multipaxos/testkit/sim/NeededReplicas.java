@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.core.Register;
@@ -41,7 +42,8 @@ final class NeededReplicas {
 
     /** {@return the latest membership that any member of the group has reached} */
     Register register(String name) {
-        return latest.get(world.catalog().group(name).id());
+        return requireNonNull(
+                latest.get(requireNonNull(world.catalog().group(name)).id()));
     }
 
     private void check() {

@@ -85,7 +85,8 @@ final class PlacementPolicy {
 
     /**
      * {@return the hosts for a group that has to leave a host; empty if no other host can take its place} A host that
-     * was only about to become an additional replica needs no replacement.
+     * was only about to become an additional replica needs no replacement. A group that has grown to the default
+     * size can also shrink back to its initial size, so that a cluster of one or two hosts can replace a host.
      */
     List<Integer> without(GroupEntry group, int host) {
         List<Integer> others = except(group.hosts(), host);
@@ -95,7 +96,10 @@ final class PlacementPolicy {
             return hosts;
         }
         hosts = choose(List.of(), others.size(), others, group);
-        return group.isMoving() && hosts.size() >= group.actual() ? hosts : List.of();
+        int least = group.wanted() == GroupEntry.REPLICAS_DEFAULT
+                ? Math.min(group.actual(), group.founders().size())
+                : group.actual();
+        return hosts.size() >= least ? hosts : List.of();
     }
 
     /**

@@ -240,6 +240,23 @@ class CatalogMachineTest {
         assertThat(catalog.group("g")).isNotNull();
     }
 
+    @Test
+    void retiring_hosts_shrinks_a_group_that_has_grown_but_not_below_its_initial_size() {
+        bootstrap("");
+        create("g");
+        join("");
+        done(new Repair(heard));
+        finishMoves();
+        create("pair");
+        assertThat(apply(new Retire(1, heard)).refusal()).contains("no other can take its place in group \"pair\"");
+        done(new Remove("pair", true));
+
+        done(new Retire(1, heard));
+
+        assertThat(group("g").hosts()).containsExactly(2);
+        assertThat(group("g").wanted()).isEqualTo(3);
+    }
+
     // ---- cancellation
 
     @Test
@@ -372,7 +389,8 @@ class CatalogMachineTest {
         assertThat(group("g").hosts()).containsExactly(1, 2, 4);
 
         assertThat(apply(new Move("g", 1, 3)).refusal()).contains("host 3 is a witness");
-        assertThat(apply(new Retire(1, heard)).refusal()).contains("no other can take its place");
+        done(new Create("t", "h", 3, heard));
+        assertThat(apply(new Retire(1, heard)).refusal()).contains("no other can take its place in group \"h\"");
         assertThat(apply(new Prefer("g", 2)).refusal()).contains("it is a witness");
         done(new Resize("g", 2, heard));
         assertThat(group("g").hosts()).containsExactly(1, 4);
