@@ -167,15 +167,25 @@ final class GroupsSteps {
         cluster.askAll("stretch");
         Stopwatch watch = new Stopwatch();
         double written = perProcess(Kernel::writtenBytes);
+        double compiled = compilerSeconds();
         sleep(plan.number("measure"));
         List<Map<String, String>> stretches = cluster.askAll("stretch");
         double perSecond = values(stretches, "ops").sum();
         double commands = perSecond * watch.stop(row);
         put(row, "ops", perSecond);
         put(row, "cpuus", watch.cpuSeconds() * 1e6 / commands);
+        put(row, "jitpercent", 100 * (compilerSeconds() - compiled) / watch.cpuSeconds());
         put(row, "p99ms", values(stretches, "p99us").max().orElseThrow() / 1e3);
         put(row, "writtenbytes", (perProcess(Kernel::writtenBytes) - written) / commands);
         put(row, "directorymib", cluster.largestDirectoryBytes() / MIB);
+    }
+
+    private double compilerSeconds() throws IOException {
+        double seconds = 0;
+        for (long pid : cluster.pids()) {
+            seconds += Kernel.compilerSeconds(pid);
+        }
+        return seconds;
     }
 
     private void restart(Map<String, String> row) throws Exception {

@@ -22,6 +22,7 @@ final class GroupsTable {
             ratio("ops"),
             median("CPU us/command", "cpuus", 2),
             ratio("cpuus"),
+            median("JIT compiler, % of CPU", "jitpercent", 0),
             median("p99 ms", "p99ms", 1),
             median("written bytes/command", "writtenbytes", 0),
             ratio("writtenbytes"),

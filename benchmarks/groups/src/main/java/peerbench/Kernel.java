@@ -5,11 +5,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Reads a process's statistics from Linux's /proc. A missing value is returned as NaN. */
 final class Kernel {
     static final String WATCHDOG = "bench-watchdog";
+    private static final String COMPILER = "CompilerThre"; // Linux truncates the names of threads.
 
     private Kernel() {}
 
@@ -40,12 +42,22 @@ final class Kernel {
      * process.
      */
     static Map<Path, Long> threadNanos(long pid) throws IOException {
+        return threadNanos(pid, name -> !name.contains(COMPILER) && !name.startsWith(WATCHDOG));
+    }
+
+    /** Returns the CPU time of the JIT compiler threads. */
+    static double compilerSeconds(long pid) throws IOException {
+        Map<Path, Long> compilers = threadNanos(pid, name -> name.contains(COMPILER));
+        return compilers.values().stream().mapToLong(Long::longValue).sum() / 1e9;
+    }
+
+    private static Map<Path, Long> threadNanos(long pid, Predicate<String> isCounted) throws IOException {
         Map<Path, Long> nanos = new HashMap<>();
         try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid, "task"))) {
             threads.forEach(thread -> {
                 String name = read(thread.resolve("comm"));
                 String times = read(thread.resolve("schedstat"));
-                if (!times.isEmpty() && !name.contains("CompilerThre") && !name.startsWith(WATCHDOG)) {
+                if (!times.isEmpty() && isCounted.test(name)) {
                     nanos.put(thread, Long.parseLong(times.split(" ")[0]));
                 }
             });

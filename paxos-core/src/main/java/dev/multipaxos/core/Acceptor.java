@@ -17,6 +17,9 @@ import java.util.List;
  */
 final class Acceptor {
 
+    /** While notifications are deferred, the chosen prefix is recorded when it has grown by this number of slots. */
+    private static final int DEFERRED_SLOTS = 8;
+
     private final Parameters parameters;
     private final ReplicatedLog log;
     private final Learner learner;
@@ -201,7 +204,7 @@ final class Acceptor {
 
     private void vote(Ballot ballot, SlotRanges slots, Effects effects) {
         if (!votedAt.equals(ballot)) {
-            endTurn(effects);
+            endTurn(false, effects);
             votedAt = ballot;
         }
         if (voted.isEmpty()) {
@@ -213,12 +216,18 @@ final class Acceptor {
         }
     }
 
-    /** Sends the votes of this turn in one message. A leader sends its own votes to itself. */
-    void endTurn(Effects effects) {
+    /**
+     * Sends the votes of this turn in one message. A leader sends its own votes to itself.
+     *
+     * @param defers whether the record of the chosen prefix may lag by a few slots
+     */
+    void endTurn(boolean defers, Effects effects) {
         if (votedAt.equals(Ballot.ZERO)) {
             return;
         }
-        learner.recordChosenUpTo(effects); // One fsync makes both this record and the votes durable.
+        if (!defers || learner.chosenUpTo() - learner.recordedUpTo() >= DEFERRED_SLOTS) {
+            learner.recordChosenUpTo(effects); // One fsync makes both this record and the votes durable.
+        }
         effects.send(votedAt.node(), new Accepted(votedAt, voted, learner.chosenUpTo()));
         voted = SlotRanges.EMPTY;
         votedAt = Ballot.ZERO;

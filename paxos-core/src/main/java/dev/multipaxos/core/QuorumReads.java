@@ -150,6 +150,9 @@ final class QuorumReads {
 
     /** Refuses the reads that have timed out. A read times out if members do not respond or if a slot is not chosen. */
     void onTick(Effects effects) {
+        if (asking.isEmpty()) {
+            return;
+        }
         asking.replaceAll(Round::later);
         asking.stream().filter(Round::isOver).forEach(round -> round.reads().forEach(effects::readRefused));
         asking.removeIf(Round::isOver);

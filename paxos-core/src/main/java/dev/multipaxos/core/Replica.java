@@ -47,6 +47,8 @@ public final class Replica {
     private final Campaign campaign;
     private final Message.Handler receiver = new Receiver();
 
+    private boolean defers; // See Input.Defer. This is a setting of the driver, so it is not part of state().
+
     /**
      * Creates a replica from its durable state, without a storage id.
      *
@@ -277,6 +279,8 @@ public final class Replica {
             campaign.onLeaderLost(lost.campaigns(), effects);
         } else if (input instanceof Input.Shed) {
             compaction.shed(effects);
+        } else if (input instanceof Input.Defer defer) {
+            defers = defer.defers();
         }
         learner.advance(effects);
     }
@@ -295,13 +299,13 @@ public final class Replica {
         }
         proposer.forgetChosen();
         members.dropUpTo(Math.min(learner.executed(), log.base()));
-        acceptor.endTurn(effects);
+        acceptor.endTurn(defers, effects);
         if (election.phase() != Election.Phase.LEADING) {
             quorumReads.endTurn(effects);
         } else {
             quorumReads.refuseAll(effects);
             boolean round = proposer.isRecovered() && reads.begin(learner.chosenUpTo(), effects);
-            if (proposer.takeUnannouncedWatermark() || round) {
+            if ((!defers && proposer.takeUnannouncedWatermark()) || round) {
                 campaign.sendHeartbeats(effects);
             }
             campaign.handOver(effects);
@@ -640,6 +644,14 @@ public final class Replica {
                 && slotOut() > knownUpTo()
                 && register().isSettled()
                 && register().isMember(self);
+    }
+
+    /** {@return whether no election, recovery, leadership transfer or membership change is in progress at this member} */
+    public boolean isUndisturbed() {
+        boolean isStable = isLeader()
+                ? proposer.isRecovered() && !leadershipTransfer.isInProgress() && !hasProposedChange()
+                : election.phase() == Election.Phase.FOLLOWING;
+        return isStable && !isRebuilding() && register().isSettled();
     }
 
     /** {@return the highest ballot promised} */

@@ -56,7 +56,7 @@ public final class Batcher {
     }
 
     /** While this many slots are in flight, a batch that is not full waits until one of those slots is chosen. */
-    static final int SLOTS_IN_FLIGHT = 4;
+    public static final int SLOTS_IN_FLIGHT = 4;
 
     /** The minimum interval between clock reads. Timestamps have a resolution of one millisecond. */
     private static final long CLOCK_READ_NANOS = 1_000_000;
@@ -68,7 +68,7 @@ public final class Batcher {
     private final ArrayDeque<Chunk> waiting = new ArrayDeque<>();
     private final List<Chunk> closing = new ArrayList<>();
     private long waitingBytes;
-    private boolean isCrowded;
+    private int slotsInFlightMax = SLOTS_IN_FLIGHT;
     // when the clocks were last read; nanoTime can be negative, so the initial value 0 may be a future time
     private long clockReadNanos;
 
@@ -151,7 +151,7 @@ public final class Batcher {
         boolean proposed = renewSessions(driver);
         while (!waiting.isEmpty()
                 && replica.openSlots() > 0
-                && (replica.slotsInFlight() < (isCrowded ? 1 : SLOTS_IN_FLIGHT) || waitingBytes >= batchBytes)) {
+                && (replica.slotsInFlight() < slotsInFlightMax || waitingBytes >= batchBytes)) {
             Bytes batch = close(nowNanos);
             if (batch.length() > 0) {
                 driver.handle(new Input.Propose(new Value.Batch(clock.stamp(), batch)));
@@ -309,11 +309,11 @@ public final class Batcher {
     }
 
     /**
-     * Sets whether other groups keep the disk and network busy. If they do, a batch that is not full waits until no
-     * slot is in flight. Proposing the batch earlier would only make the batches smaller.
+     * Makes a batch that is not full wait while this many slots are in flight; 0 holds all such batches. A host lowers the
+     * limit while other groups keep the disk and network busy, because proposing earlier would only make batches smaller.
      */
-    public void crowded(boolean now) {
-        isCrowded = now;
+    public void limitSlotsInFlight(int most) {
+        slotsInFlightMax = most;
     }
 
     /** {@return whether no command waits} */

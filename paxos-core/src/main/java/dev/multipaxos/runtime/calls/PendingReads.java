@@ -332,4 +332,9 @@ public final class PendingReads {
     public boolean isIdle() {
         return waiting.isEmpty() && requesters.isEmpty() && inFlight.isEmpty() && ready.isEmpty();
     }
+
+    /** Makes a follower request a read index in the next turn, even if no read waits for one. */
+    public void renew() {
+        renews = true;
+    }
 }

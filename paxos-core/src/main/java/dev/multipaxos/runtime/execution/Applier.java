@@ -11,7 +11,7 @@ import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -167,6 +167,9 @@ public final class Applier implements Job {
     /** The maximum number of slots that are executed before progress is published. */
     private static final int PUBLISH_SLOTS = 64;
 
+    /** Replaces a task in its list when it runs, so that its value can be garbage collected. */
+    private static final Task DONE = new Other(() -> {});
+
     private static final int SLOT_OVERHEAD_BYTES = 64;
 
     /** Abandoned reads are purged only when at least this many reads are waiting. */
@@ -181,6 +184,8 @@ public final class Applier implements Job {
     private final BatchQueue<Task> tasks = new BatchQueue<>();
     private volatile boolean stopping;
     private volatile boolean wakes = true;
+    private volatile boolean hasWatches;
+    private long readsUpTo; // the highest slot that a read has needed; owned by the loop
     private final AtomicLong backlogBytes = new AtomicLong();
     private volatile long executedUpTo;
     private volatile long keptUpTo; // on a witness, the last slot of the newest snapshot
@@ -188,7 +193,7 @@ public final class Applier implements Job {
     private volatile long executed; // written only by the apply thread
 
     // The following fields are owned by the apply thread.
-    private final ArrayDeque<Task> taken = new ArrayDeque<>();
+    private @Nullable List<Task> leftOver; // tasks that were taken from the queue, but not run yet
     private long installed; // the last slot of the snapshot most recently restored in this run
     private final PriorityQueue<Read> waiting = new PriorityQueue<>(Comparator.comparingLong(Read::slot));
     private int waitingMax = WAITING_MIN;
@@ -231,7 +236,13 @@ public final class Applier implements Job {
      * lease has ended), the loop receives {@link NotAnswered}.
      */
     public void read(long slot, ReadTask read, BooleanSupplier mayAnswer) {
+        readsUpTo = Math.max(readsUpTo, slot);
         tasks.add(new Read(slot, read, mayAnswer));
+    }
+
+    /** {@return whether a watch or a read may be waiting for the execution of a slot after this one} */
+    public boolean isAwaitedAfter(long slot) {
+        return hasWatches || readsUpTo > slot;
     }
 
     /** Runs a watch's query now, and again after each change. A watch that has ended is removed. */
@@ -382,8 +393,8 @@ public final class Applier implements Job {
 
     @Override
     public boolean step() {
-        boolean more = tasks.take(taken, 0);
-        runTaken(Integer.MAX_VALUE);
+        boolean more = tasks.await(0);
+        work(Integer.MAX_VALUE);
         return more && !stopping;
     }
 
@@ -394,18 +405,22 @@ public final class Applier implements Job {
 
     /** {@return whether any task is waiting to run} */
     public boolean hasWork() {
-        return !taken.isEmpty() || !tasks.isEmpty();
+        return leftOver != null || !tasks.isEmpty();
     }
 
     /** Runs up to {@code most} waiting tasks, in order. */
     public void work(int most) {
-        tasks.poll(taken);
-        runTaken(most);
-    }
-
-    private void runTaken(int most) {
-        for (int left = Math.min(most, taken.size()); left > 0 && !stopping; left--) {
-            taken.remove().run(this);
+        List<Task> taken = leftOver;
+        if (taken == null) {
+            taken = tasks.poll();
+        } else if (taken.size() < most) {
+            taken = new ArrayList<>(taken);
+            tasks.poll(taken);
+        }
+        int count = Math.min(most, taken.size());
+        leftOver = count == taken.size() ? null : taken.subList(count, taken.size());
+        for (int i = 0; i < count && !stopping; i++) {
+            taken.set(i, DONE).run(this);
             // a query or callback may have left the interrupt flag set; the next file I/O would then close the file
             Thread.interrupted();
         }
@@ -413,7 +428,11 @@ public final class Applier implements Job {
         publish();
         meters.reportFsyncs();
         Watches watches = snapshots.execution().watches();
-        if (!watches.isEmpty()) { // watches run last, so that they do not delay commands
+        if (hasWatches == watches.isEmpty()) {
+            hasWatches = !watches.isEmpty();
+            mailbox.poke();
+        }
+        if (hasWatches) { // watches run last, so that they do not delay commands
             watches.reevaluate(at());
         }
     }

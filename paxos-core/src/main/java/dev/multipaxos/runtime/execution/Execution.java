@@ -404,6 +404,11 @@ public final class Execution<C, R> implements SlotExecution {
      */
     @Nullable
     public String problem(int node, Bytes payload) {
+        return problem(commandCodec, node, payload);
+    }
+
+    /** {@return why a codec cannot decode a command; null if it can} */
+    public static @Nullable String problem(Codec<?> commandCodec, int node, Bytes payload) {
         String why;
         // this may be an application thread, whose interrupt flag must be preserved
         boolean interrupted = InterruptFlag.clear();

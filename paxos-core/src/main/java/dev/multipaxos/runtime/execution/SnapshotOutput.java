@@ -5,6 +5,7 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ public final class SnapshotOutput extends OutputStream {
 
     private final SnapshotStore.Writer writer;
     private final BooleanSupplier abandoned;
-    private final byte[] buffer = new byte[BUFFER_BYTES];
+    private byte[] buffer = new byte[512]; // It grows on demand, because a host writes thousands of small snapshots.
     private int filled;
     private @Nullable IOException failure;
     private @Nullable RuntimeException bug;
@@ -38,7 +39,7 @@ public final class SnapshotOutput extends OutputStream {
     @Override
     public void write(int single) throws IOException {
         if (filled == buffer.length) {
-            flushBuffer();
+            makeRoom();
         }
         buffer[filled++] = (byte) single;
     }
@@ -50,13 +51,21 @@ public final class SnapshotOutput extends OutputStream {
         int left = length;
         while (left > 0) {
             if (filled == buffer.length) {
-                flushBuffer();
+                makeRoom();
             }
             int part = Math.min(left, buffer.length - filled);
             System.arraycopy(source, at, buffer, filled, part);
             filled += part;
             at += part;
             left -= part;
+        }
+    }
+
+    private void makeRoom() throws IOException {
+        if (buffer.length < BUFFER_BYTES) {
+            buffer = Arrays.copyOf(buffer, Math.min(BUFFER_BYTES, 8 * buffer.length));
+        } else {
+            flushBuffer();
         }
     }
 

@@ -140,6 +140,11 @@ public final class EventLoop {
         return reportedExecuted;
     }
 
+    /** {@return how often a follower has forwarded commands to this member or requested a read index} */
+    public long followerRequests() {
+        return frames.requests();
+    }
+
     /** {@return when the last frame from another member arrived} */
     public long lastFrameNanos() {
         return frames.lastFrameNanos();

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.Bookmark;
+import dev.multipaxos.Codec;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.LogSlot;
 import dev.multipaxos.Members;
@@ -28,8 +29,10 @@ import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
 import dev.multipaxos.runtime.calls.WatchCall;
 import dev.multipaxos.runtime.environment.Environment;
+import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
@@ -68,6 +71,13 @@ public final class GroupRuntime<C, R> {
     private final Environment environment;
     private final TimeSource time;
     private final GroupAssembly assembly;
+    // The path of a command reads the next five fields directly, because each further object would cost a cache miss.
+    private final Mailbox<EventDispatcher> mailbox;
+    private final Codec<C> commands;
+    private final Codec<R> answers;
+    private final int node;
+    private final int acceptedBytes; // a command of this size is within every limit, now and later
+
     private final Callbacks callbacks;
     private final Meters meters;
     private final RequestBudget requestBudget;
@@ -86,6 +96,12 @@ public final class GroupRuntime<C, R> {
         this.meters = environment.meters();
         this.requestBudget = environment.requestBudget();
         this.assembly = assemble.apply(this::status);
+        this.mailbox = assembly.mailbox();
+        this.commands = settings.commands();
+        this.answers = settings.answers();
+        this.node = settings.node();
+        this.acceptedBytes = Math.min(
+                settings.limits().valueBytes(), assembly.identity().founding().valueBytesMax());
         this.callbacks = environment.callbacks(assembly.apply(), assembly.snapshotJob());
     }
 
@@ -101,7 +117,33 @@ public final class GroupRuntime<C, R> {
      */
     public CompletableFuture<R> propose(C command, Duration deadline, @Nullable Bookmark bookmark) {
         long deadlineNanos = deadline(deadline);
-        Bytes payload = settings.commands().encode(command);
+        Bytes payload = commands.encode(command);
+        if (payload.length() > acceptedBytes) {
+            PaxosException refusal = checkSize(payload);
+            if (refusal != null) {
+                return refused(refusal);
+            }
+        }
+        // If the codec could encode a command but not decode it, every member would stop once that command was chosen.
+        String problem = Execution.problem(commands, node, payload);
+        if (problem != null) {
+            return refused(new PaxosException.NotExecuted("the command was refused: " + problem));
+        }
+        if (!requestBudget.enter(1, payload.length())) {
+            return refused(overloaded());
+        }
+        ProposeCall<R> call = new ProposeCall<>(requestBudget, payload, answers, deadlineNanos, bookmark);
+        call.useCallbacks(callbacks);
+        call.measureBy(meters);
+        return refuseUnless(mailbox.addProposal(call), call);
+    }
+
+    /**
+     * {@return the refusal of a command that the cluster does not accept yet because of its size; null if it does}
+     *
+     * @throws IllegalArgumentException if the command exceeds this member's own limit
+     */
+    private @Nullable PaxosException checkSize(Bytes payload) {
         if (payload.length() > settings.limits().valueBytes()) {
             throw new IllegalArgumentException("the command has " + payload.length() + " bytes, but the limit is "
                     + settings.limits().valueBytes()
@@ -109,20 +151,11 @@ public final class GroupRuntime<C, R> {
         }
         int taken = assembly.valueBytesMax();
         if (payload.length() > taken) {
-            return refused(new PaxosException.NotExecuted("the command has " + payload.length()
+            return new PaxosException.NotExecuted("the command has " + payload.length()
                     + " bytes, but the limit is " + taken + " until all members run with Limits.valueBytes "
-                    + settings.limits().valueBytes()));
+                    + settings.limits().valueBytes());
         }
-        // If the codec could encode a command but not decode it, every member would stop once that command was chosen.
-        String problem = assembly.execution().problem(settings.node(), payload);
-        if (problem != null) {
-            return refused(new PaxosException.NotExecuted("the command was refused: " + problem));
-        }
-        if (!requestBudget.enter(1, payload.length())) {
-            return refused(overloaded());
-        }
-        ProposeCall<R> call = new ProposeCall<>(requestBudget, payload, settings.answers(), deadlineNanos, bookmark);
-        return submit(call);
+        return null;
     }
 
     /** Implements {@link dev.multipaxos.PaxosNode#read(Freshness, Supplier, Duration)}. */
@@ -297,7 +330,11 @@ public final class GroupRuntime<C, R> {
     }
 
     private <T> CompletableFuture<T> enqueue(Call<T> call) {
-        if (!assembly.mailbox().add(call)) {
+        return refuseUnless(mailbox.add(call), call);
+    }
+
+    private <T> CompletableFuture<T> refuseUnless(boolean isQueued, Call<T> call) {
+        if (!isQueued) {
             StopReason why = ending.get();
             call.refuse((why == null ? new StopReason(settings.node(), null) : why).exception(false));
         }

@@ -87,6 +87,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     private int sender; // the sender of the frame that is being read
     private boolean wasEdge;
     private long lastFrameNanos;
+    private long requests;
     private Participation participation = Participation.FULL;
 
     PeerMessageDispatcher(
@@ -113,6 +114,11 @@ final class PeerMessageDispatcher implements PeerFrames {
 
     void restrictBy(Participation checks) {
         participation = checks;
+    }
+
+    /** {@return how often a follower has forwarded commands or requested a read index} */
+    long requests() {
+        return requests;
     }
 
     /** {@return when the last frame arrived} */
@@ -252,12 +258,14 @@ final class PeerMessageDispatcher implements PeerFrames {
         if (!isAdmitted(envelope)) {
             return;
         } else if (controlMessage instanceof ControlMessage.Forward forward) {
+            requests++;
             parts.forwarder().onForward(from, forward, leadership.isLeading() && replica.isLeader(), replica.leader());
         } else if (controlMessage instanceof ControlMessage.ForwardRefused refusal) {
             parts.proposals().forwardRefused(refusal.id(), clock.nowNanos() + pauseNanos);
         } else if (controlMessage instanceof ControlMessage.CommandRefused refusal) {
             parts.proposals().commandRefused(refusal);
         } else if (controlMessage instanceof ControlMessage.ReadIndex question) {
+            requests++;
             parts.reads().onReadIndex(from, question);
         } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
             parts.reads().onReply(reply, clock.nowNanos());

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.Timing;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
@@ -18,6 +19,9 @@ import java.util.concurrent.TimeUnit;
 final class GroupLoop {
     private static final int FEW_SLOTS = 8;
 
+    /** After a request from a follower, the leader announces each chosen slot at once for this many election timeouts. */
+    private static final int AWAITED_ELECTIONS = 4;
+
     private final GroupAssembly parts;
     private final EventLoop loop;
     private final Driver driver;
@@ -27,9 +31,16 @@ final class GroupLoop {
     private final Batcher batcher;
     private final boolean usesEvents;
 
-    private boolean mayHaveCalls;
+    private final long electionNanos;
 
-    GroupLoop(GroupAssembly parts) {
+    private boolean mayHaveCalls;
+    private long followerRequests;
+    private long
+            requestedNanos; // On a leader, when a follower last sent a request; on a follower, when it last sent one.
+
+    GroupLoop(GroupAssembly parts, Timing timing) {
+        this.electionNanos = timing.electionTimeout().toNanos();
+        this.requestedNanos = parts.loop().nowNanos() - AWAITED_ELECTIONS * electionNanos;
         this.parts = parts;
         this.loop = parts.loop();
         this.driver = parts.driver();
@@ -43,13 +54,14 @@ final class GroupLoop {
     /**
      * Processes all pending events.
      *
-     * @param isCrowded whether many groups are busy
+     * @param slotsInFlightMax see {@link Batcher#limitSlotsInFlight}
      */
-    void turn(boolean isCrowded) {
+    void turn(int slotsInFlightMax) {
+        batcher.limitSlotsInFlight(slotsInFlightMax);
         mayHaveCalls |= loop.deliverEvents(false);
         mayHaveCalls |= leadership.notice();
+        mayHaveCalls |= asksForAnnouncements();
         if (mayHaveCalls) {
-            batcher.crowded(isCrowded);
             loop.submit();
         }
         do {
@@ -64,7 +76,8 @@ final class GroupLoop {
     }
 
     /** Runs a complete turn that advances the protocol by the given number of ticks, possibly zero, and checks deadlines. */
-    void visit(int ticks) {
+    void visit(int ticks, int slotsInFlightMax) {
+        batcher.limitSlotsInFlight(slotsInFlightMax);
         loop.deliverEvents(false);
         loop.pollMonitors();
         loop.pass(ticks, loop.nowNanos());
@@ -77,6 +90,58 @@ final class GroupLoop {
     private boolean hasCalls() {
         boolean proposes = leadership.isLeading() ? proposals.hasUnsent() : !proposals.isIdle();
         return proposes || !batcher.isEmpty() || !parts.reads().isIdle();
+    }
+
+    /**
+     * A busy leader defers the announcement of chosen slots. A follower with a waiting read or a watch prevents that by
+     * requesting a read index from time to time.
+     *
+     * @return whether a request must be sent
+     */
+    private boolean asksForAnnouncements() {
+        if (replica.isLeader()
+                || replica.top() <= replica.chosenUpTo()
+                || !parts.apply().isAwaitedAfter(replica.chosenUpTo())
+                || loop.nowNanos() - requestedNanos < AWAITED_ELECTIONS / 2 * electionNanos) {
+            return false;
+        }
+        requestedNanos = loop.nowNanos();
+        parts.reads().renew();
+        return true;
+    }
+
+    /** {@return whether a leadership transfer was requested or is in progress} */
+    boolean transfersLeadership() {
+        return replica.isHandingOver() || !leadership.leadershipTransfers().isIdle();
+    }
+
+    /** {@return whether followers have recently sent requests, and so may be waiting for chosen slots} */
+    boolean followersWait() {
+        if (followerRequests != loop.followerRequests()) {
+            followerRequests = loop.followerRequests();
+            requestedNanos = loop.nowNanos();
+        }
+        return replica.isLeader() && loop.nowNanos() - requestedNanos < AWAITED_ELECTIONS * electionNanos;
+    }
+
+    /**
+     * {@return whether the group's only work is to replicate commands under a stable leader} Such a group may use a
+     * {@link SlotPath}. Timers, a follower's own calls, and reads all need a turn after each slot.
+     */
+    boolean isSteady() {
+        long chosen = replica.chosenUpTo();
+        boolean isPlain = replica.isLeader()
+                ? !mayHaveCalls || (!proposals.hasUnsent() && parts.reads().isIdle())
+                : !mayHaveCalls && replica.top() - chosen <= 1 && !parts.apply().isAwaitedAfter(chosen);
+        return isPlain
+                && !usesEvents
+                && chosen > 0
+                && replica.leader() == replica.promised().node()
+                && replica.knownUpTo() == chosen
+                && chosen - replica.slotOut() < 2 * FEW_SLOTS
+                && replica.isUndisturbed()
+                && !transfersLeadership()
+                && !parts.handshake().hasLagging();
     }
 
     /** {@return whether the only work left after a turn is to execute a few slots} */

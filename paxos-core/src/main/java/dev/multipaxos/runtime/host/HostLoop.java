@@ -59,11 +59,14 @@ final class HostLoop implements Job, HostMonitor.Source {
     private final CatalogDriver catalog;
     private final LeaderBalancer leaderBalancer;
     private final Clients clients;
+    private final SlotPaths slotPaths;
+    private final ProposalWindow window;
     private final HostMonitor monitor;
     private final ConditionWaiters conditionWaiters = new ConditionWaiters();
 
     private final long tickNanos;
     private final long heartbeatNanos;
+    private final long electionNanos;
     private final Queue<HostedGroup<?, ?, ?>> scheduledGroups = new ConcurrentLinkedQueue<>();
     private final List<HostedGroup<?, ?, ?>> turning = new ArrayList<>();
     private final List<Runnable> afterPush = new ArrayList<>();
@@ -75,6 +78,7 @@ final class HostLoop implements Job, HostMonitor.Source {
     private long beatNanos;
     private long balancedNanos;
     private long crowdedNanos; // The last time that a turn had at least CROWD groups.
+    private int shortFrames; // The frames of this turn that a SlotPath has handled.
     private boolean isDiskHealthy = true;
     private long visitNanos; // The time between two visits (periodic checks) of a group.
     private long wokenEpoch;
@@ -86,6 +90,7 @@ final class HostLoop implements Job, HostMonitor.Source {
         this.parts = parts;
         this.tickNanos = parts.timing().tick().toNanos();
         this.heartbeatNanos = tickNanos * parts.timing().heartbeatTicks();
+        this.electionNanos = parts.timing().electionTimeout().toNanos();
         this.visitNanos = heartbeatNanos;
         this.nowNanos = parts.time().nanoTime();
         this.tickedNanos = nowNanos;
@@ -94,6 +99,8 @@ final class HostLoop implements Job, HostMonitor.Source {
         this.crowdedNanos = nowNanos - heartbeatNanos;
 
         this.peers = new Peers(parts);
+        this.slotPaths = new SlotPaths(parts.catalogNode().assembly().handshake());
+        this.window = new ProposalWindow(parts.mailbox()::poke, parts.timing(), nowNanos);
         this.tickScheduler = new TickScheduler(parts.time(), parts.timing());
         this.groupReconciler = new GroupReconciler(this, parts);
         this.catalog = new CatalogDriver(this, parts);
@@ -124,6 +131,8 @@ final class HostLoop implements Job, HostMonitor.Source {
 
         try {
             readClock();
+            slotPaths.enable(
+                    isDiskHealthy && parts.journal().space().level() == DiskSpace.Level.PLENTY && !isBehind(1));
             parts.mailbox().clearPoke();
             for (LoopEvent<? super HostLoop> loopEvent : parts.mailbox().drain()) {
                 loopEvent.deliverTo(this);
@@ -166,6 +175,13 @@ final class HostLoop implements Job, HostMonitor.Source {
             }
         }
         turning.clear();
+        if (window.turn(nowNanos) + shortFrames / 2 >= CROWD || window.isSaturated()) {
+            crowdedNanos = nowNanos;
+        }
+        shortFrames = 0;
+        if (!scheduledGroups.isEmpty()) {
+            parts.mailbox().poke();
+        }
     }
 
     private void beatIfDue() {
@@ -205,6 +221,7 @@ final class HostLoop implements Job, HostMonitor.Source {
         peers.pass((int) Math.min(due, parts.timing().heartbeatTicks()));
         if (wokenEpoch != peers.epoch()) {
             wokenEpoch = peers.epoch();
+            window.onHostsChanged();
             groupReconciler.all().forEach(HostedGroup::onHostsChanged);
         }
         tickScheduler.turn(nowNanos, visitNanos);
@@ -241,6 +258,10 @@ final class HostLoop implements Job, HostMonitor.Source {
      * hosts) has accepted a heartbeat from that host.
      */
     void onFrame(int from, Envelope address, Bytes frame) {
+        if (slotPaths.offer(from, address.group(), frame)) {
+            shortFrames++;
+            return;
+        }
         HostedGroup<?, ?, ?> group = groupReconciler.get(address.group());
         if (group != null && peers.get(from).lastStatus().life() != 0) {
             group.onFrame(from, address, frame);
@@ -300,6 +321,10 @@ final class HostLoop implements Job, HostMonitor.Source {
         return runningNanos / 1_000_000;
     }
 
+    long electionNanos() {
+        return electionNanos;
+    }
+
     long nowNanos() {
         return nowNanos;
     }
@@ -310,6 +335,14 @@ final class HostLoop implements Job, HostMonitor.Source {
 
     Peers peers() {
         return peers;
+    }
+
+    SlotPaths slotPaths() {
+        return slotPaths;
+    }
+
+    ProposalWindow window() {
+        return window;
     }
 
     TickScheduler tickScheduler() {

@@ -8,6 +8,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
@@ -47,6 +48,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
      */
     private static final int FEW_BYTES = 8 << 10;
 
+    /** A steady group may exceed its share of the memory for executed slots by this many bytes. */
+    private static final int STEADY_BYTES = 64 << 10;
+
     /** One group may use {@code 1 / SHARE} of the host's request budget. */
     private static final int SHARE = 4;
 
@@ -76,6 +80,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     private volatile @Nullable Throwable failure;
     private @Nullable Runnable afterSnapshot;
     private long applyBytes; // The backlog of the state machine that was last reported to the loop.
+    private @Nullable SlotPath path; // Null unless the group is steady.
     private boolean watchesDisk;
     private int reported; // The number of the last move that was reported to the catalog.
 
@@ -146,7 +151,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
     }
 
-    private boolean enqueue() {
+    /** Schedules a turn without waking the loop, and returns whether none was scheduled yet. */
+    boolean enqueue() {
         boolean isNews = !isScheduled.get() && isScheduled.compareAndSet(false, true);
         if (isNews) {
             loop.enqueue(this);
@@ -233,7 +239,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                                         own,
                                         machine,
                                         storage,
-                                        config -> new GroupEnvironment(loop, type, config, room, this::enqueue)));
+                                        config -> new GroupEnvironment(loop, type, config, room, this::onWritten)));
                         storage.opened(this);
                         host.mailbox().add(ignored -> run(made, storage));
                     }
@@ -250,7 +256,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         running = new Running(
                 node,
                 parts,
-                new GroupLoop(parts),
+                new GroupLoop(parts, host.timing()),
                 new NodeWork(
                         host,
                         this,
@@ -274,6 +280,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         entry = now;
         Running run = running;
         if (run != null) {
+            leavePath();
             run.quiescence().follow(now);
             loop.tickScheduler().wake(place);
         }
@@ -283,7 +290,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
      * Handles a failure by stopping this group. The other groups keep running, unless the process is out of memory. If
      * the cause is that this member was removed from the group, the group stops without reporting a failure.
      */
-    private void fail(Throwable cause) {
+    void fail(Throwable cause) {
         if (cause instanceof OutOfMemoryError error) {
             throw error;
         } else if (isStopped) {
@@ -316,6 +323,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         running = null;
         open = null;
         loop.tickScheduler().remove(place);
+        leavePath();
         if (run != null) {
             run.node().stop(cause);
             run.work().stop();
@@ -346,8 +354,19 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         Running run = running;
         Placement sender = entry.on(fromHost);
         if (run != null && address.to() == own.member() && sender != null && sender.member() == address.from()) {
+            if (path != null) {
+                path.pause();
+            }
             run.node().gate().onPeer(address.from(), frame);
             enqueue();
+        }
+    }
+
+    private void onWritten() {
+        if (path == null) {
+            enqueue();
+        } else {
+            path.onWritten();
         }
     }
 
@@ -381,6 +400,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                 && run.parts().storage().writer().space().level()
                         != host.journal().space().level()) {
             watchesDisk = true;
+            leavePath();
             ((SharedWrites.Queue) run.parts().storage()).refreshSpace();
         }
     }
@@ -391,6 +411,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         if (run != null) {
             // A transfer requires a recent response from the target. The target responds to heartbeats, which are sent
             // only on ticks, so the group is woken and given ticks now.
+            leavePath();
             run.loop().handle(new Input.HandOver(to.member()));
             loop.tickScheduler().wake(place);
             visit();
@@ -419,10 +440,17 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         loop.onSpaceLevelSeen(room);
         if (watchesDisk || !loop.isDiskHealthy() || entry.isMoving()) {
             watchesDisk = !loop.isDiskHealthy() || room != DiskSpace.Level.PLENTY;
-            node.visit(0);
+            closePath();
+            node.visit(0, slotsInFlightMax());
             loop.tickScheduler().wake(place);
         } else {
-            node.turn(loop.isCrowded());
+            node.turn(path == null ? slotsInFlightMax() : path.beginTurn());
+            if (node.transfersLeadership()) {
+                loop.tickScheduler().wake(place); // A transfer makes progress only in visits.
+            }
+            if (staysOnPath(run, node, replica)) {
+                return;
+            }
         }
         if (holdsTooMuch(replica)) {
             loop.tickScheduler().wake(place);
@@ -432,6 +460,53 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         long now = loop.nowNanos();
         long calmNanos = isCalm ? Math.min(node.nanosToDeadline(now), run.work().dueInNanos(now)) : 0;
         loop.tickScheduler().turned(place, replica.top() + replica.chosenUpTo() > before, calmNanos);
+    }
+
+    private int slotsInFlightMax() {
+        return loop.isCrowded() ? 1 : Batcher.SLOTS_IN_FLIGHT;
+    }
+
+    /** Completes the turn of a steady group on a busy host. Any other group is taken off its {@link SlotPath}. */
+    private boolean staysOnPath(Running run, GroupLoop node, Replica replica) {
+        if (!loop.isCrowded()) {
+            leavePath();
+            return false;
+        }
+        long now = loop.nowNanos();
+        long deadlineNanos = node.nanosToDeadline(now);
+        long visitNanos = Math.min(deadlineNanos, run.work().dueInNanos(now));
+        boolean isSteady = visitNanos > 0
+                && afterSnapshot == null
+                && node.isSteady()
+                && replica.logBytes() <= loop.retainedBytesEach() + STEADY_BYTES
+                && (path == null || path.isCurrent());
+        if (isSteady && path == null) {
+            path = new SlotPath(loop, this, run.parts(), run.work());
+        }
+        if (!isSteady || path == null || !path.endTurn(node.followersWait())) {
+            leavePath();
+            return false;
+        }
+        afterTurn(run, true);
+        // A visit resends lost messages, so a leader that has not proposed for an election timeout gets one.
+        loop.tickScheduler()
+                .steady(place, replica.isLeader() ? Math.min(visitNanos, loop.electionNanos()) : visitNanos);
+        return true;
+    }
+
+    /** Takes the group off its path, and schedules the turn that must follow. */
+    private void leavePath() {
+        if (path != null) {
+            closePath();
+            requestTurn();
+        }
+    }
+
+    private void closePath() {
+        if (path != null) {
+            path.close();
+            path = null;
+        }
     }
 
     private void count(long forApply) {
@@ -463,6 +538,15 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
     }
 
+    /** {@return whether the group is steady and makes progress} It then gets an ordinary turn instead of a visit. */
+    boolean skipsVisit() {
+        if (path == null || !path.isProgressing()) {
+            return false;
+        }
+        turn();
+        return path != null;
+    }
+
     /**
      * Advances the group's time by one heartbeat interval, or makes the group quiescent. A quiescent group gets no
      * ticks and sends no messages.
@@ -484,16 +568,17 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     private boolean visit(Running run, GroupLoop node, Replica replica) {
+        closePath();
         run.quiescence().meet();
         if (replica.slotOut() <= replica.chosenUpTo()) {
-            node.turn(loop.isCrowded()); // This picks up the state machine's progress.
+            node.turn(slotsInFlightMax()); // This picks up the state machine's progress.
         }
         boolean isWanted = entry.isMoving() && replica.isLeader() && move(node, replica);
         boolean rests = !isWanted && node.isIdle() && run.quiescence().mayRest();
         if (rests || holdsTooMuch(replica)) {
             node.handle(new Input.Shed());
         }
-        node.visit(!rests && run.quiescence().advise() ? host.timing().heartbeatTicks() : 0);
+        node.visit(!rests && run.quiescence().advise() ? host.timing().heartbeatTicks() : 0, slotsInFlightMax());
         afterTurn(run, false);
         if (rests
                 && node.backlogBytes() == 0

@@ -54,6 +54,11 @@ final class NodeWork {
         }
     }
 
+    /** Schedules the state machine, which has been given slots outside a turn. Only the loop may call this. */
+    void scheduleApply() {
+        apply.scheduleAfterPush();
+    }
+
     /** {@return the nanoseconds until a transfer must be checked; {@link Long#MAX_VALUE} if never} */
     long dueInNanos(long nowNanos) {
         long due = transferDueNanos;

@@ -109,6 +109,13 @@ final class TickScheduler {
         queue(place, awake);
     }
 
+    /** Records that a steady group has had a turn, and needs no visit for this time. */
+    void steady(Place place, long nanos) {
+        place.isCalm = true;
+        excuse(place, Math.min(nanos, lingerNanos));
+        queue(place, awake);
+    }
+
     private void excuse(Place place, long nanos) {
         place.isExcused = true;
         place.excusedUntil = nowNanos + nanos;
@@ -178,10 +185,13 @@ final class TickScheduler {
             if (next.isExcused && !next.isSummoned && now - next.excusedUntil < 0) {
                 again(next);
             } else {
+                boolean isSummoned = next.isSummoned;
                 next.isExcused = false;
                 next.isSummoned = false;
                 next.busySince = now;
-                left -= next.group.visit() ? 1 : 0;
+                if (isSummoned || !next.group.skipsVisit()) {
+                    left -= next.group.visit() ? 1 : 0;
+                }
             }
         }
     }

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.loop;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A batching queue from the event loop to another thread. The loop adds items with {@link #add} during one iteration
@@ -12,15 +13,19 @@ import java.util.List;
  */
 public final class BatchQueue<T> {
 
-    private final List<T> unpublished = new ArrayList<>(); // owned by the loop
+    // A list exists only while it has items. With thousands of queues, a new list is cheaper than a reused one, which
+    // is
+    // not in the CPU cache and makes the garbage collector track every store.
+    private @Nullable List<T> unpublished; // owned by the loop
     private boolean isUrgent; // owned by the loop
-    private final List<T> queue = new ArrayList<>(); // guarded by this
+    private @Nullable List<T> queue; // guarded by this
     private boolean finished; // guarded by this
+    private int sleepers; // guarded by this
     private boolean woken; // guarded by this
 
     /** Adds an item for the next push. Loop only. */
     public void add(T item) {
-        unpublished.add(item);
+        addLazily(item);
         isUrgent = true;
     }
 
@@ -29,6 +34,9 @@ public final class BatchQueue<T> {
      * #markUrgent}. Loop only.
      */
     public void addLazily(T item) {
+        if (unpublished == null) {
+            unpublished = new ArrayList<>();
+        }
         unpublished.add(item);
     }
 
@@ -39,25 +47,33 @@ public final class BatchQueue<T> {
 
     /** Publishes all added items if at least one of them is urgent. Loop only. */
     public void push() {
-        boolean isDue = isUrgent && !unpublished.isEmpty();
+        List<T> due = isUrgent ? unpublished : null;
         isUrgent = false;
-        if (!isDue) {
+        if (due == null) {
             return;
         }
+        unpublished = null;
         synchronized (this) {
-            move(unpublished, queue);
-            notifyAll();
+            if (queue == null) {
+                queue = due;
+            } else {
+                move(due, queue);
+            }
+            if (sleepers > 0) {
+                notifyAll();
+            }
         }
     }
 
     /** {@return whether there are no unpublished items} Loop only. */
     public boolean hasNoUnpublished() {
-        return unpublished.isEmpty();
+        return unpublished == null;
     }
 
     /** Removes the unpublished items. Loop only. */
     public void takeUnpublished(Collection<? super T> into) {
         move(unpublished, into);
+        unpublished = null;
     }
 
     /**
@@ -69,7 +85,7 @@ public final class BatchQueue<T> {
      */
     public synchronized boolean take(Collection<? super T> into, long waitMillis) {
         boolean more = await(waitMillis);
-        move(queue, into);
+        move(poll(), into);
         return more;
     }
 
@@ -81,20 +97,22 @@ public final class BatchQueue<T> {
      */
     public synchronized boolean await(long waitMillis) {
         long deadline = System.nanoTime() + waitMillis * 1_000_000;
-        while (queue.isEmpty() && !finished && !woken) {
+        while (queue == null && !finished && !woken) {
             long left = waitMillis == 0 ? 0 : (deadline - System.nanoTime() + 999_999) / 1_000_000;
             if (left < 0 || (left == 0 && waitMillis > 0)) {
                 break;
             }
+            sleepers++;
             try {
                 wait(left);
             } catch (InterruptedException e) {
                 // Consumer threads are never stopped by interruption. Application code may have left the interrupt flag
                 // set.
             }
+            sleepers--;
         }
         woken = false;
-        return !queue.isEmpty() || !finished;
+        return queue != null || !finished;
     }
 
     /**
@@ -108,20 +126,26 @@ public final class BatchQueue<T> {
 
     /** Takes all published items without waiting. */
     public synchronized void poll(Collection<? super T> into) {
-        move(queue, into);
+        move(poll(), into);
+    }
+
+    /** {@return all published items, which are removed from the queue} */
+    public synchronized List<T> poll() {
+        List<T> all = queue;
+        queue = null;
+        return all == null ? List.of() : all;
     }
 
     /** Moves the items one by one, because {@code addAll} would copy them to an array first. */
-    private static <T> void move(List<T> from, Collection<? super T> to) {
-        for (int i = 0; i < from.size(); i++) {
+    private static <T> void move(@Nullable List<T> from, Collection<? super T> to) {
+        for (int i = 0; from != null && i < from.size(); i++) {
             to.add(from.get(i));
         }
-        from.clear();
     }
 
     /** {@return whether all published items were taken} */
     public synchronized boolean isEmpty() {
-        return queue.isEmpty();
+        return queue == null;
     }
 
     /** Stops all waiting. Items that were already published can still be taken. */

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loop's input queue. Many threads add events, and the loop drains them in one batch. Draining swaps the
- * filled list for an empty list, so each turn (iteration) of the loop acquires the lock only once, regardless of the
+ * The event loop's input queue. Many threads add events, and the loop drains them in one batch. Draining takes the
+ * whole list, so each turn (iteration) of the loop acquires the lock only once, regardless of the
  * number of events.
  * <p>The total size of the queued network frames is limited. Frames that exceed the limit are dropped, because losing a
  * frame only causes a delay. Drained frames count against the limit until the next turn begins. Each {@link Part} has
@@ -73,19 +73,23 @@ public final class Mailbox<L> {
 
     private static final Part[] PARTS = Part.values();
 
+    private static final int FEW_EVENTS = 8;
     private static final int SHORT_BYTES_MAX = 16 << 10;
 
-    private final Object lock = new Object();
     private final long bytesMax;
     private final @Nullable Share[] shares = new Share[PARTS.length]; // created lazily
-    private List<LoopEvent<? super L>> filling = new ArrayList<>();
-    private List<LoopEvent<? super L>> draining = new ArrayList<>();
+    private boolean hasCountedBytes; // whether any share is in use
+    // A list exists only while it has events; BatchQueue gives the reason.
+    private @Nullable List<LoopEvent<? super L>> filling;
+    private @Nullable List<LoopEvent<? super L>> draining;
+    private boolean hasProposal; // whether a proposal was added since the last drain
     private boolean closed;
     private long dropped;
     private volatile boolean asleep;
     private volatile boolean poked;
     private volatile @Nullable Thread owner;
     private volatile Runnable alarm = this::unpark;
+    private volatile @Nullable Runnable proposalAlarm; // null if proposals wake the loop like other events
 
     /**
      * Creates an empty mailbox.
@@ -98,6 +102,7 @@ public final class Mailbox<L> {
 
     @SuppressWarnings("EnumOrdinal") // with an EnumMap, each turn would have to access two more objects
     private Share share(Part part) {
+        hasCountedBytes = true;
         Share share = shares[part.ordinal()];
         if (share == null) {
             share = new Share(bytesMax / 16 * part.sixteenths);
@@ -106,13 +111,42 @@ public final class Mailbox<L> {
         return share;
     }
 
-    /** Adds an event and wakes the loop. Returns false if the mailbox is closed. */
-    public boolean add(LoopEvent<? super L> loopEvent) {
-        synchronized (lock) {
+    private List<LoopEvent<? super L>> filling() {
+        if (filling == null) {
+            filling = new ArrayList<>(draining == null ? FEW_EVENTS : Math.max(FEW_EVENTS, draining.size()));
+        }
+        return filling;
+    }
+
+    /** Adds a proposed command. Only the first one after a drain wakes the loop. Returns false if the mailbox is closed. */
+    public boolean addProposal(LoopEvent<? super L> proposal) {
+        synchronized (this) {
             if (closed) {
                 return false;
             }
-            filling.add(loopEvent);
+            filling().add(proposal);
+            if (hasProposal) {
+                return true;
+            }
+            hasProposal = true;
+        }
+        Runnable special = proposalAlarm;
+        (special == null ? alarm : special).run();
+        return true;
+    }
+
+    /** Replaces the wake-up for {@link #addProposal}; null restores the ordinary wake-up. */
+    public void wakeForProposalsBy(@Nullable Runnable how) {
+        proposalAlarm = how;
+    }
+
+    /** Adds an event and wakes the loop. Returns false if the mailbox is closed. */
+    public boolean add(LoopEvent<? super L> loopEvent) {
+        synchronized (this) {
+            if (closed) {
+                return false;
+            }
+            filling().add(loopEvent);
         }
         wake();
         return true;
@@ -123,7 +157,7 @@ public final class Mailbox<L> {
      * the event was dropped.
      */
     public boolean add(Part part, LoopEvent<? super L> loopEvent, int bytes) {
-        synchronized (lock) {
+        synchronized (this) {
             Share share = share(part);
             if (closed) {
                 return false;
@@ -133,7 +167,7 @@ public final class Mailbox<L> {
                 return false;
             }
             share.filling += bytes;
-            filling.add(loopEvent);
+            filling().add(loopEvent);
             return true;
         }
     }
@@ -146,7 +180,7 @@ public final class Mailbox<L> {
      * @param lost creates the event that closes a connection
      */
     public void answer(Answer<? super L> reply, LongFunction<LoopEvent<? super L>> lost) {
-        synchronized (lock) {
+        synchronized (this) {
             if (closed) {
                 return;
             }
@@ -157,14 +191,14 @@ public final class Mailbox<L> {
                 if (most != reply.connection()) {
                     share.filling -= withdraw(most);
                 }
-                filling.add(lost.apply(most));
+                filling().add(lost.apply(most));
                 if (most == reply.connection()) {
                     return;
                 }
             }
             // if the limit was reached, this adds at most as many bytes as were just freed
             share.filling += reply.bytes();
-            filling.add(reply);
+            filling().add(reply);
         }
     }
 
@@ -172,7 +206,7 @@ public final class Mailbox<L> {
     private long mostAnswered(Answer<?> more) {
         Map<Long, Long> bytes = new LinkedHashMap<>();
         bytes.put(more.connection(), (long) more.bytes());
-        for (LoopEvent<? super L> loopEvent : filling) {
+        for (LoopEvent<? super L> loopEvent : filling()) {
             if (loopEvent instanceof Answer<?> reply) {
                 bytes.merge(reply.connection(), (long) reply.bytes(), Long::sum);
             }
@@ -183,7 +217,7 @@ public final class Mailbox<L> {
     /** Discards the queued responses of a connection, and returns their size in bytes. */
     private long withdraw(long connection) {
         long[] bytes = new long[1];
-        filling.removeIf(loopEvent -> {
+        filling().removeIf(loopEvent -> {
             if (loopEvent instanceof Answer<?> reply && reply.connection() == connection) {
                 bytes[0] += reply.bytes();
                 return true;
@@ -224,19 +258,20 @@ public final class Mailbox<L> {
     }
 
     /** Removes and returns all events. The caller owns the list until the next call. Loop only. */
-    public List<LoopEvent<? super L>> drain() {
-        draining.clear();
-        synchronized (lock) {
-            List<LoopEvent<? super L>> full = filling;
-            filling = draining;
-            draining = full;
+    public synchronized List<LoopEvent<? super L>> drain() {
+        draining = filling;
+        filling = null;
+        hasProposal = false;
+        if (hasCountedBytes) {
+            hasCountedBytes = false;
             for (Share share : shares) {
                 if (share != null) {
                     share.turn();
+                    hasCountedBytes |= share.draining != 0;
                 }
             }
-            return full;
         }
+        return draining == null ? List.of() : draining;
     }
 
     /** Sleeps until an event arrives or the timeout expires. Loop only. */
@@ -257,22 +292,22 @@ public final class Mailbox<L> {
     }
 
     private boolean isEmpty() {
-        synchronized (lock) {
-            return filling.isEmpty();
+        synchronized (this) {
+            return filling == null || filling.isEmpty();
         }
     }
 
     /** {@return a copy of the queued events} Any thread may call this. */
     public List<LoopEvent<? super L>> waiting() {
-        synchronized (lock) {
-            return new ArrayList<>(filling);
+        synchronized (this) {
+            return new ArrayList<>(filling());
         }
     }
 
     /** Removes obsolete events. The predicate must not match any size-limited event. Any thread. */
     public void forget(Predicate<LoopEvent<? super L>> isOver) {
-        synchronized (lock) {
-            filling.removeIf(isOver);
+        synchronized (this) {
+            filling().removeIf(isOver);
         }
     }
 
@@ -281,19 +316,19 @@ public final class Mailbox<L> {
      * included because a loop that failed may not have delivered all of them. Loop only.
      */
     public List<LoopEvent<? super L>> close() {
-        synchronized (lock) {
+        synchronized (this) {
             closed = true;
-            List<LoopEvent<? super L>> rest = new ArrayList<>(draining);
-            rest.addAll(filling);
-            draining.clear();
-            filling.clear();
+            List<LoopEvent<? super L>> rest = new ArrayList<>(draining == null ? List.of() : draining);
+            rest.addAll(filling());
+            draining = null;
+            filling = null;
             return rest;
         }
     }
 
     /** {@return the bytes that are queued or were drained by the last turn} */
     public long bytes() {
-        synchronized (lock) {
+        synchronized (this) {
             return Stream.of(shares)
                     .filter(Objects::nonNull)
                     .mapToLong(share -> share.filling + share.draining)
@@ -303,7 +338,7 @@ public final class Mailbox<L> {
 
     /** {@return how many frames were dropped} */
     public long dropped() {
-        synchronized (lock) {
+        synchronized (this) {
             return dropped;
         }
     }

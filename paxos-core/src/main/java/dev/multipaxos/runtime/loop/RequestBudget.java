@@ -1,15 +1,22 @@
 package dev.multipaxos.runtime.loop;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 
 /** Limits the number and total size of the pending requests at a node. Thread-safe. */
 public sealed class RequestBudget permits GroupBudget {
 
+    // With field updaters, a budget is one object. A host has a budget for each group, and most are not in the CPU
+    // cache.
+    private static final AtomicIntegerFieldUpdater<RequestBudget> COUNT =
+            AtomicIntegerFieldUpdater.newUpdater(RequestBudget.class, "count");
+    private static final AtomicLongFieldUpdater<RequestBudget> BYTES =
+            AtomicLongFieldUpdater.newUpdater(RequestBudget.class, "bytes");
+
     private final int countMax;
     private final long bytesMax;
-    private final AtomicInteger count = new AtomicInteger();
-    private final AtomicLong bytes = new AtomicLong();
+    private volatile int count;
+    private volatile long bytes;
 
     public RequestBudget(int countMax, long bytesMax) {
         this.countMax = countMax;
@@ -18,11 +25,11 @@ public sealed class RequestBudget permits GroupBudget {
 
     /** Acquires capacity for calls. Returns false, and acquires nothing, if there is not enough capacity. */
     public boolean enter(int calls, long size) {
-        if (count.addAndGet(calls) > countMax) {
-            count.addAndGet(-calls);
+        if (COUNT.addAndGet(this, calls) > countMax) {
+            COUNT.addAndGet(this, -calls);
             return false;
         }
-        if (bytes.addAndGet(size) > bytesMax) {
+        if (BYTES.addAndGet(this, size) > bytesMax) {
             leave(calls, size);
             return false;
         }
@@ -31,16 +38,16 @@ public sealed class RequestBudget permits GroupBudget {
 
     /** Releases acquired capacity. */
     public void leave(int calls, long size) {
-        count.addAndGet(-calls);
-        bytes.addAndGet(-size);
+        COUNT.addAndGet(this, -calls);
+        BYTES.addAndGet(this, -size);
     }
 
     public int count() {
-        return count.get();
+        return count;
     }
 
     public long bytes() {
-        return bytes.get();
+        return bytes;
     }
 
     @Override

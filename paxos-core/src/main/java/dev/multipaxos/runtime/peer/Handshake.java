@@ -278,7 +278,8 @@ public final class Handshake {
                         .filter(peer -> !members.isRemoved(peer.getKey()))
                         .filter(peer -> !peer.getValue().levels().covers(required))
                         .map(Map.Entry::getKey)
-                        .collect(Collectors.toUnmodifiableSet());
+                        .collect(Collectors.collectingAndThen(
+                                Collectors.toSet(), Set::copyOf)); // All empty sets are then one object.
     }
 
     /**
@@ -306,7 +307,25 @@ public final class Handshake {
      * a peer.
      */
     public boolean isLagging(int node) {
-        return lagging.contains(node);
+        return hasLagging() && lagging.contains(node);
+    }
+
+    /** {@return whether any peer is below the required feature levels} */
+    public boolean hasLagging() {
+        return !lagging.isEmpty();
+    }
+
+    /**
+     * {@return whether a frame from a peer carries that peer's known storage id} Unlike {@link #problem}, this method
+     * accepts the frames of any group.
+     */
+    public boolean admitsStorage(int node, Envelope envelope) {
+        KnownStorage known = storages.get(node);
+        if (known == null || known.storageId() != envelope.storageId() || !known.isDurable()) {
+            return false;
+        }
+        known.seen(envelope.position());
+        return true;
     }
 
     /** {@return a sentence that explains why a peer is lagging; empty if it is not} */

@@ -113,7 +113,7 @@ final class SnapshotVerification {
     void endIfLong(long position) {
         long usual = retention.snapshotEveryBytes() + retention.keepBytes();
         long most = proved ? usual : usual + retention.unverifiedSnapshotLogBytes();
-        if (position - begunPosition > most) {
+        if (isOn && position - begunPosition > most) {
             end("more than " + most + " bytes of log have accumulated (Retention.unverifiedSnapshotLogBytes is "
                     + retention.unverifiedSnapshotLogBytes() + ")");
         }

@@ -62,7 +62,9 @@ final class HostThreads {
 
     /** Stalls one thread until the given time. */
     void stall(String thread, long until) {
-        requireNonNull(workers.get(thread), thread).stalledUntil = until;
+        Worker worker = requireNonNull(workers.get(thread), thread);
+        worker.stalledUntil = until;
+        world.at(until, Event.Kind.TICK, host, life, 0, worker::wake);
     }
 
     void wakeLoop() {

@@ -24,7 +24,7 @@ final class LeakCheckExclusions {
             core.Recovery complete covered reportedSlots top unknown
             runtime.group.EventLoop reportedExecuted
             runtime.loop.ApplyStallDetector executed
-            runtime.execution.Applier executed installed
+            runtime.execution.Applier executed installed readsUpTo
             runtime.journal.JournalWriter appended durable position restatedFrom
             runtime.loop.Driver appended durable syncing
             runtime.session.Sessions lastPlace slot
@@ -116,7 +116,7 @@ final class LeakCheckExclusions {
             runtime.calls.Callbacks taken
             transport.netty.client.Callbacks taken
             transport.netty.client.CommandCalls openingFrame
-            runtime.group.PeerMessageDispatcher refused
+            runtime.group.PeerMessageDispatcher refused requests
             runtime.group.KeyRotationRequests token
             runtime.snapshot.SnapshotJob writes
             runtime.loop.Mailbox draining dropped shares

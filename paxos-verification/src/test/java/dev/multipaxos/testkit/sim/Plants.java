@@ -51,6 +51,7 @@ final class Plants {
                     HostMutants.catalog(),
                     HostMutants.rest(),
                     HostMutants.sharing(),
+                    SlotPathMutants.all(),
                     HostMutants.journal(),
                     PermissionMutants.all(),
                     RangeMutants.commits(),

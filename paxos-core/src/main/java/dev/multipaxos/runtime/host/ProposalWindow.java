@@ -1,0 +1,134 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.Timing;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/**
+ * Limits how many groups of a busy host have a new slot in flight. The other groups wait in one queue, and their
+ * commands accumulate. Each slot then carries more commands, which matters because a slot costs far more than a
+ * command. The window affects only liveness. Owned by the loop, except where stated otherwise.
+ */
+final class ProposalWindow {
+
+    /** A group that takes part in the window. */
+    interface Group {
+        /** Lets the group propose. If it does, it calls {@link #occupy}. */
+        void admit();
+
+        /** Tells the followers that a slot is chosen, unless a later proposal has already done so. */
+        void announce(long slot);
+    }
+
+    private record Announcement(Group group, long slot, long dueNanos) {}
+
+    private static final int PLACES = Integer.getInteger("places", 64);
+
+    /**
+     * If even the fastest slot takes longer than this, distance or the disk is the cause, and not the CPU. The window then
+     * grows in proportion, so that it does not limit the rate of slots.
+     */
+    private static final long QUICK_NANOS = 5_000_000;
+
+    private static final int GROWTH_MAX = 64;
+
+    private final Queue<Group> waiting = new ConcurrentLinkedQueue<>();
+    private final ArrayDeque<Announcement> announcements = new ArrayDeque<>(); // Ordered by time.
+    private final Runnable wakeLoop;
+    private final long announceNanos;
+    // A slot loses its place when it is between one and two periods old, so groups without a quorum do not stop the
+    // others.
+    private final long periodNanos;
+
+    private volatile boolean hasRoom = true;
+    private long period;
+    private long periodStartNanos;
+    private long fastestNanos = Long.MAX_VALUE; // The shortest time in which other hosts have chosen a slot.
+    private int places = PLACES;
+    private int current; // The places that were taken in the current period.
+    private int previous;
+
+    ProposalWindow(Runnable wakeLoop, Timing timing, long nowNanos) {
+        this.wakeLoop = wakeLoop;
+        this.announceNanos = timing.heartbeat().minus(timing.tick()).toNanos(); // The loop may notice it one tick late.
+        this.periodNanos = timing.electionTimeout().toNanos() / 2;
+        this.periodStartNanos = nowNanos;
+    }
+
+    /** Queues a group that has commands to propose. Any thread may call this. */
+    void request(Group group) {
+        waiting.add(group);
+        if (hasRoom) {
+            wakeLoop.run();
+        }
+    }
+
+    /**
+     * Admits waiting groups while there are free places, and sends the announcements that are due.
+     *
+     * @return the number of admitted groups
+     */
+    int turn(long nowNanos) {
+        if (nowNanos - periodStartNanos >= periodNanos) {
+            periodStartNanos = nowNanos;
+            period++;
+            previous = current;
+            current = 0;
+        }
+        int admitted = 0;
+        hasRoom = true; // Set before polling, so that a concurrent request wakes the loop.
+        for (Group next;
+                current + previous < places && admitted < PLACES && (next = waiting.poll()) != null;
+                admitted++) {
+            next.admit();
+        }
+        hasRoom = current + previous < places;
+        if (hasRoom && !waiting.isEmpty()) {
+            wakeLoop.run();
+        }
+        while (!announcements.isEmpty() && nowNanos - announcements.getFirst().dueNanos() >= 0) {
+            Announcement due = announcements.remove();
+            due.group().announce(due.slot());
+        }
+        return admitted;
+    }
+
+    /** Takes a place, and returns the value to pass to {@link #release}. */
+    long occupy() {
+        current++;
+        return period;
+    }
+
+    /** Frees a place, unless it has expired. */
+    void release(long place) {
+        if (place == period) {
+            current--;
+        } else if (place == period - 1) {
+            previous--;
+        }
+    }
+
+    /** Records how long it took to choose a slot that needed the vote of another host. */
+    void onChosen(long nanos) {
+        if (nanos < fastestNanos) {
+            fastestNanos = nanos;
+            places = PLACES * (int) Math.max(1, Math.min(GROWTH_MAX, nanos / QUICK_NANOS));
+        }
+    }
+
+    /** Forgets the fastest slot, because a nearby host may be gone. */
+    void onHostsChanged() {
+        fastestNanos = Long.MAX_VALUE;
+    }
+
+    /** {@return whether groups are waiting for a place} */
+    boolean isSaturated() {
+        return !hasRoom && !waiting.isEmpty();
+    }
+
+    /** Schedules {@link Group#announce}. */
+    void announceLater(Group group, long slot, long nowNanos) {
+        announcements.add(new Announcement(group, slot, nowNanos + announceNanos));
+    }
+}

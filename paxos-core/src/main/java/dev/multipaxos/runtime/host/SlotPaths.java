@@ -1,0 +1,76 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.Envelope;
+import dev.multipaxos.wire.peer.PeerCodec;
+import dev.multipaxos.wire.peer.PeerFrames;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes proposals, votes and heartbeats directly to the groups that are on their {@link SlotPath}. This class makes
+ * the checks that are the same for all groups. Any frame that it declines takes the ordinary path, which reports
+ * invalid frames. Owned by the loop.
+ */
+final class SlotPaths implements PeerFrames {
+    private static final int CAPACITY = 1 << 14;
+
+    private final @Nullable SlotPath[] byId = new SlotPath[CAPACITY];
+    private final Handshake hosts;
+
+    private boolean isEnabled;
+    private int sender; // The host that sent the current frame.
+    private boolean isHandled;
+
+    SlotPaths(Handshake hosts) {
+        this.hosts = hosts;
+    }
+
+    /** Sets whether the host can accept values without asking each group's admission control. */
+    void enable(boolean now) {
+        isEnabled = now;
+    }
+
+    /** Adds a path. If another group has the same index, that group's frames take the ordinary path from now on. */
+    void add(SlotPath path) {
+        byId[path.group() & (CAPACITY - 1)] = path;
+    }
+
+    void remove(SlotPath path) {
+        int index = path.group() & (CAPACITY - 1);
+        if (path.equals(byId[index])) {
+            byId[index] = null;
+        }
+    }
+
+    /** {@return whether the frame was handled} */
+    boolean offer(int fromHost, int group, Bytes frame) {
+        if (!isEnabled || byId[group & (CAPACITY - 1)] == null) {
+            return false;
+        }
+        sender = fromHost;
+        isHandled = false;
+        try {
+            PeerCodec.decode(frame, this);
+        } catch (WireException e) {
+            return false;
+        }
+        return isHandled;
+    }
+
+    @Override
+    public void onMessage(Envelope envelope, Message message) {
+        SlotPath path = byId[envelope.group() & (CAPACITY - 1)];
+        isHandled = path != null
+                && Placement.hostOf(envelope.from()) == sender
+                && hosts.admitsStorage(sender, envelope)
+                && path.offer(envelope, message);
+    }
+
+    @Override
+    public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {}
+}
