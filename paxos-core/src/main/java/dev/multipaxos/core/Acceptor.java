@@ -176,8 +176,10 @@ final class Acceptor {
         if (log.isVotedAt(slot, ballot)) {
             Invariants.oneValuePerBallot(slot, ballot, log.value(slot), message.value());
         } else {
-            promised = ballot;
-            log.accept(slot, ballot, message.value());
+            if (!promised.equals(ballot)) { // Even storing an equal reference makes work for the garbage collector.
+                promised = ballot;
+            }
+            log.accept(slot, promised, message.value());
             effects.append(new Record.Accepted(slot, ballot, message.value()));
         }
         vote(ballot, SlotRanges.of(slot, slot), effects);

@@ -187,7 +187,9 @@ final class Election {
     /** Records a message from a live leader. */
     void onLeader(Ballot ballot) {
         see(ballot);
-        leader = leader.max(ballot);
+        if (leader.isBelow(ballot)) {
+            leader = ballot;
+        }
         leaderTimeoutTicks = electionTicks();
         attempt = 0;
         follow();
@@ -200,14 +202,17 @@ final class Election {
 
     /** Becomes a follower and restarts the randomized election timer. */
     void follow() {
-        phase = Phase.FOLLOWING;
-        preVoted = Ballot.ZERO;
+        // A follower gets here for each proposal, and storing a reference makes work for the garbage collector.
+        if (phase != Phase.FOLLOWING || !preVoted.equals(Ballot.ZERO) || !released.equals(Ballot.ZERO)) {
+            phase = Phase.FOLLOWING;
+            preVoted = Ballot.ZERO;
+            released = Ballot.ZERO;
+        }
         granted = 0;
         heard = 0;
         fetching = 0;
         heartbeat = 0;
         checkedAt = 0;
-        released = Ballot.ZERO;
         countdown = timeout();
     }
 

@@ -20,7 +20,9 @@ final class ReplicatedLog {
 
     private final int capacity;
     private final @Nullable Value[] values;
-    private final Ballot[] ballots; // An element is ZERO if this node did not vote for the slot's current value.
+    // An element is ZERO if this node did not vote for the slot's current value. The element of an empty slot has no
+    // meaning. It is left unchanged, because the next vote usually has the same ballot.
+    private final Ballot[] ballots;
     private final byte[] states;
 
     private long base;
@@ -128,18 +130,22 @@ final class ReplicatedLog {
             clear(empty);
         }
         top = Math.max(top, slot);
-        unknown = unknown.without(slot);
+        if (!unknown.isEmpty()) {
+            unknown = unknown.without(slot);
+        }
         Value old = values[at];
         bytes += value.bytes() - (old == null ? 0 : old.bytes());
         values[at] = value;
-        ballots[at] = ballot;
+        if (!ballot.equals(ballots[at])) {
+            ballots[at] = ballot;
+        }
         states[at] = state;
     }
 
     private void clear(long slot) {
         int at = at(slot);
         values[at] = null;
-        ballots[at] = Ballot.ZERO;
+
         states[at] = EMPTY;
     }
 
@@ -155,7 +161,9 @@ final class ReplicatedLog {
         }
         base = slot;
         top = Math.max(top, base);
-        unknown = unknown.isEmpty() ? unknown : unknown.within(base + 1, Long.MAX_VALUE);
+        if (!unknown.isEmpty()) {
+            unknown = unknown.within(base + 1, Long.MAX_VALUE);
+        }
     }
 
     /** Returns the entries that a promise reports for the slots {@code from} to {@code to}. */

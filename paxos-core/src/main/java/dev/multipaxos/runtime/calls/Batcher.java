@@ -58,6 +58,8 @@ public final class Batcher {
     /** While this many slots are in flight, a batch that is not full waits until one of those slots is chosen. */
     public static final int SLOTS_IN_FLIGHT = 4;
 
+    private static final int CHUNKS_EXPECTED_MAX = 1_024;
+
     /** The minimum interval between clock reads. Timestamps have a resolution of one millisecond. */
     private static final long CLOCK_READ_NANOS = 1_000_000;
 
@@ -66,7 +68,7 @@ public final class Batcher {
     private final LogClock clock;
     private final @Nullable SessionGrace grace;
     private final ArrayDeque<Chunk> waiting = new ArrayDeque<>();
-    private final List<Chunk> closing = new ArrayList<>();
+
     private long waitingBytes;
     private int slotsInFlightMax = SLOTS_IN_FLIGHT;
     // when the clocks were last read; nanoTime can be negative, so the initial value 0 may be a future time
@@ -210,6 +212,7 @@ public final class Batcher {
      * all those commands have already ended.
      */
     private Bytes close(long nowNanos) {
+        List<Chunk> closing = new ArrayList<>(Math.min(waiting.size(), CHUNKS_EXPECTED_MAX));
         int size = 0;
         for (Chunk next = waiting.peek(); next != null; next = waiting.peek()) {
             if (!next.isOver()) {
@@ -224,15 +227,15 @@ public final class Batcher {
         }
         Bytes batch = closing.size() == 1 && closing.get(0).command() == null
                 ? closing.get(0).commands()
-                : joined(size);
+                : joined(closing, size);
         for (Chunk chunk : closing) {
             leave(chunk, nowNanos);
         }
-        closing.clear();
+
         return batch;
     }
 
-    private Bytes joined(int size) {
+    private static Bytes joined(List<Chunk> closing, int size) {
         byte[] bytes = new byte[size];
         int at = 0;
         for (Chunk chunk : closing) {

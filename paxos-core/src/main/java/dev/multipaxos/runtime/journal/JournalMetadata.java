@@ -48,7 +48,7 @@ public final class JournalMetadata {
     public void note(Record record) {
         if (record instanceof Record.Promised promise) {
             promised = promised.max(promise.ballot());
-        } else if (record instanceof Record.Accepted vote) {
+        } else if (record instanceof Record.Accepted vote && promised.isBelow(vote.ballot())) {
             // a vote implies a promise, which must be kept even if the vote is truncated with its slot
             promised = promised.max(vote.ballot());
         } else if (record instanceof Record.ChosenUpTo prefix) {

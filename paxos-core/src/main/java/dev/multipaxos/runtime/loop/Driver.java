@@ -10,6 +10,7 @@ import dev.multipaxos.core.Value;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects a replica to its journal, network and state machine. A {@link Message.Binding} message is a message that its
@@ -67,6 +68,8 @@ public final class Driver {
      */
     private static final int PARKED_MAX = 16_384;
 
+    private static final int FEW_MESSAGES = 3;
+
     /**
      * A message that waits for the disk.
      *
@@ -102,8 +105,9 @@ public final class Driver {
     private final Application application;
     private final Effects effects = new Gate();
 
-    private final ArrayDeque<Parked> parked = new ArrayDeque<>(); // ascending tickets
-    private final ArrayDeque<Message> toSelf = new ArrayDeque<>();
+    // A queue exists only while it has messages; BatchQueue gives the reason.
+    private @Nullable ArrayDeque<Parked> parked; // ascending tickets
+    private @Nullable ArrayDeque<Message> toSelf;
     private long appended; // records appended so far
     private long durable; // records that are durable
     private long syncing; // records for which a sync was requested
@@ -120,7 +124,7 @@ public final class Driver {
     /** {@return the pending state; valid only between turns} */
     public Held held() {
         List<Parked> waiting = new ArrayList<>();
-        for (Parked next : parked) {
+        for (Parked next : parked == null ? List.<Parked>of() : parked) {
             waiting.add(new Parked(next.ticket() - durable, next.to(), next.message()));
         }
         return new Held(appended - durable, Math.max(0, syncing - durable), waiting);
@@ -133,7 +137,7 @@ public final class Driver {
     public void restore(Held held) {
         appended = held.appended();
         syncing = held.syncing();
-        parked.addAll(held.parked());
+        parked = held.parked().isEmpty() ? null : new ArrayDeque<>(held.parked());
     }
 
     /** {@return the replica, for reading only} */
@@ -164,8 +168,7 @@ public final class Driver {
     public void endTurn() {
         do {
             OutOfLine.run(() -> replica.endTurn(effects));
-            if (!parked.isEmpty()
-                    && Math.max(syncing, durable) < parked.getLast().ticket()) {
+            if (parked != null && Math.max(syncing, durable) < parked.getLast().ticket()) {
                 syncing = parked.getLast().ticket();
                 network.flush(); // send the other messages first, so that they travel during the sync
                 journal.sync(syncing);
@@ -179,15 +182,22 @@ public final class Driver {
      * handled.
      */
     private boolean release() {
-        while (!parked.isEmpty() && parked.getFirst().ticket() <= durable) {
+        while (parked != null && parked.getFirst().ticket() <= durable) {
             Parked next = parked.removeFirst();
+            if (parked.isEmpty()) {
+                parked = null;
+            }
             leave(next.to(), next.message());
         }
-        boolean handled = !toSelf.isEmpty();
-        for (Message own = toSelf.poll(); own != null; own = toSelf.poll()) {
-            handle(new Input.Received(self, own));
+        ArrayDeque<Message> own = toSelf;
+        if (own == null) {
+            return false;
         }
-        return handled;
+        while (!own.isEmpty()) {
+            handle(new Input.Received(self, own.remove()));
+        }
+        toSelf = null;
+        return true;
     }
 
     /**
@@ -195,6 +205,9 @@ public final class Driver {
      * queue is full, the message is dropped, which the protocol tolerates.
      */
     private void park(int to, Message message) {
+        if (parked == null) {
+            parked = new ArrayDeque<>(FEW_MESSAGES);
+        }
         for (Parked earlier : parked) {
             if (earlier.to() == to && earlier.message().equals(message)) {
                 return;
@@ -207,6 +220,9 @@ public final class Driver {
 
     private void leave(int to, Message message) {
         if (to == self) {
+            if (toSelf == null) {
+                toSelf = new ArrayDeque<>(FEW_MESSAGES);
+            }
             toSelf.add(message);
         } else {
             network.send(to, message);
@@ -215,14 +231,14 @@ public final class Driver {
 
     /** {@return the number of messages that wait for the disk} */
     public int parked() {
-        return parked.size();
+        return parked == null ? 0 : parked.size();
     }
 
     private final class Gate implements Effects {
 
         @Override
         public void send(int to, Message message) {
-            boolean waits = durable < appended || !parked.isEmpty(); // preserve the order of binding messages
+            boolean waits = durable < appended || parked != null; // preserve the order of binding messages
             if (message instanceof Message.Binding && waits) {
                 park(to, message);
             } else {

@@ -48,7 +48,7 @@ final class BusyGroups {
     }
 
     long acknowledged(String name) {
-        return acknowledged.get(name);
+        return acknowledged.getOrDefault(name, 0L);
     }
 
     /** Runs the simulation until each of these groups has acknowledged more commands. */
@@ -57,7 +57,7 @@ final class BusyGroups {
         world.await(
                 "each group acknowledges " + commands + " commands",
                 within,
-                () -> names.stream().allMatch(name -> acknowledged(name) >= before.get(name) + commands));
+                () -> names.stream().allMatch(name -> acknowledged(name) >= before.getOrDefault(name, 0L) + commands));
     }
 
     /** Proposes no further commands. */

@@ -54,7 +54,7 @@ final class CoreMutants {
                         "VOTE_AT_AN_OLDER_BALLOT_COUNTS",
                         "an acceptor that holds the same value at an older ballot votes for it again"
                                 + " without a new journal record",
-                        "            log.accept(slot, ballot, message.value());\n            effects.append(",
+                        "            log.accept(slot, promised, message.value());\n            effects.append(",
                         "boolean held = !log.isEmpty(slot) && log.value(slot).equals(message.value());"
                                 + " log.accept(slot, ballot, message.value()); if (!held) effects.append("),
                 core(

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException;
@@ -69,7 +70,7 @@ class HostSlotPathTest {
     }
 
     private int id(String name) {
-        return world.catalog().group(name).id();
+        return requireNonNull(world.catalog().group(name)).id();
     }
 
     /** Lets a protocol message of a group through only if the filter accepts it. */
@@ -193,7 +194,7 @@ class HostSlotPathTest {
         BusyGroups load = saturate();
         Ledger follower = world.host(2).ledger(PROBE);
         AtomicLong seen = new AtomicLong();
-        var unused = world.host(2).open(PROBE).node().watch(() -> follower.count, seen::set);
+        var unused = requireNonNull(world.host(2).open(PROBE)).node().watch(() -> follower.count, seen::set);
         world.await(world.propose(1, PROBE));
 
         for (int slot = 0; slot < 5; slot++) {
@@ -251,7 +252,7 @@ class HostSlotPathTest {
             return !isVote;
         });
         Replica leader = world.host(1).replica(PROBE);
-        long storageOf3 = world.catalog().host(3).storageId();
+        long storageOf3 = requireNonNull(world.catalog().host(3)).storageId();
         List<UnaryOperator<Envelope>> forgeries = List.of(
                 real -> new Envelope(real.cluster(), probe, 2, 1, real.storageId() + 1, real.bootCount(), 0),
                 real -> new Envelope(real.cluster(), probe, 2, 10_001, real.storageId(), real.bootCount(), 0),
@@ -315,7 +316,7 @@ class HostSlotPathTest {
         String moved = busy.get(0);
 
         CompletableFuture<Integer> transfer =
-                world.host(1).open(moved).node().transferLeadership(2, SteppedHosts.TIMEOUT);
+                requireNonNull(world.host(1).open(moved)).node().transferLeadership(2, SteppedHosts.TIMEOUT);
         world.await("the transfer ends", world.elections(2), transfer::isDone);
         assertThat(transfer).isCompletedWithValue(2);
 

@@ -113,7 +113,7 @@ final class LeakMutants {
                         "loop/RequestBudget",
                         "REFUSED_CALL_IS_COUNTED",
                         "a call that is rejected for overload still counts against the request budget",
-                        "count.addAndGet(-calls);\n            return",
+                        "COUNT.addAndGet(this, -calls);\n            return",
                         "return"),
                 runtime(
                         "calls/Forwarder",
