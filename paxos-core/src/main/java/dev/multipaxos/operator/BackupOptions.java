@@ -6,15 +6,17 @@ import org.jspecify.annotations.Nullable;
 public final class BackupOptions {
     private final @Nullable BackupKeys keys;
     private final boolean allowsStale;
+    private final boolean isConsistent;
 
-    private BackupOptions(@Nullable BackupKeys keys, boolean allowsStale) {
+    private BackupOptions(@Nullable BackupKeys keys, boolean allowsStale, boolean isConsistent) {
+        this.isConsistent = isConsistent;
         this.keys = keys;
         this.allowsStale = allowsStale;
     }
 
     /** {@return the default options} The backup is not encrypted, and a quorum must confirm that it is up to date. */
     public static BackupOptions defaults() {
-        return new BackupOptions(null, false);
+        return new BackupOptions(null, false, false);
     }
 
     /**
@@ -24,7 +26,7 @@ public final class BackupOptions {
      * @return the modified copy
      */
     public BackupOptions withKeys(BackupKeys with) {
-        return new BackupOptions(with, allowsStale);
+        return new BackupOptions(with, allowsStale, isConsistent);
     }
 
     /**
@@ -36,7 +38,23 @@ public final class BackupOptions {
      * @return the modified copy
      */
     public BackupOptions withStaleAllowed(boolean allowed) {
-        return new BackupOptions(keys, allowed);
+        return new BackupOptions(keys, allowed, isConsistent);
+    }
+
+    /**
+     * Sets whether a full backup of hosts must hold the state that all groups had at one moment. The hosts then pause
+     * the commands of all groups briefly, for at most two seconds at a time. A cluster that runs {@code paxos-ranges} is
+     * always backed up in this way, and a stale backup never is. The option has no effect on a single group.
+     *
+     * @param wanted if false, each group is copied at a slightly different moment
+     * @return the modified copy
+     */
+    public BackupOptions withConsistentGroups(boolean wanted) {
+        return new BackupOptions(keys, allowsStale, wanted);
+    }
+
+    boolean isConsistent() {
+        return isConsistent;
     }
 
     @Nullable

@@ -18,9 +18,13 @@ import org.jspecify.annotations.Nullable;
 final class BackupScheduler implements AutoCloseable {
     private static final long RETRY_NANOS = 60_000_000_000L;
 
-    private final ClusterProbe probe;
+    /** Prepares a backup. It is called on the owner's thread. */
+    interface Tasks {
+        BackupWriter begin() throws IOException;
+    }
+
+    private final Tasks tasks;
     private final BackupDirectory directory;
-    private final BackupOptions options;
     private final long everyMillis;
     private final FollowListener listener;
     private long retryNanos = System.nanoTime(); // No periodic backup starts before this time.
@@ -28,15 +32,9 @@ final class BackupScheduler implements AutoCloseable {
     private @Nullable FutureTask<BackupHeader> running;
     private @Nullable Thread thread; // The most recently started backup thread.
 
-    BackupScheduler(
-            ClusterProbe probe,
-            BackupDirectory directory,
-            BackupOptions options,
-            long everyMillis,
-            FollowListener listener) {
-        this.probe = probe;
+    BackupScheduler(Tasks tasks, BackupDirectory directory, long everyMillis, FollowListener listener) {
+        this.tasks = tasks;
         this.directory = directory;
-        this.options = options;
         this.everyMillis = everyMillis;
         this.listener = listener;
     }
@@ -52,7 +50,8 @@ final class BackupScheduler implements AutoCloseable {
         if (task == null
                 && (isRequested || System.currentTimeMillis() - newest.writtenMillis() >= everyMillis)
                 && System.nanoTime() - retryNanos >= 0) {
-            task = new FutureTask<>(this::copy);
+            BackupWriter writer = tasks.begin();
+            task = new FutureTask<>(() -> copy(writer));
             running = task;
             Thread started = new Thread(task, "paxos-backup");
             started.setDaemon(true);
@@ -73,7 +72,7 @@ final class BackupScheduler implements AutoCloseable {
     /** Waits for the running backup, or takes a new backup if none is running. {@return the backup's header} */
     BackupHeader take() throws IOException {
         FutureTask<BackupHeader> task = running;
-        return task == null ? copy() : result(task);
+        return task == null ? copy(tasks.begin()) : result(task);
     }
 
     private BackupHeader result(FutureTask<BackupHeader> task) throws IOException {
@@ -90,14 +89,19 @@ final class BackupScheduler implements AutoCloseable {
         }
     }
 
-    private BackupHeader copy() throws IOException {
+    private BackupHeader copy(BackupWriter writer) throws IOException {
         Path unfinished = directory.place().resolve("backup.new");
         try {
-            BackupTask.Taken taken = new BackupTask(probe, options).toFile(unfinished);
+            BackupWriter.Taken taken = writer.toFile(unfinished);
             BackupHeader header = taken.header();
             PrivateFiles.rename(unfinished, directory.backup(header.slot()));
-            listener.event("backup of slot " + header.slot() + " from "
-                    + taken.result().member() + ", "
+            listener.event((header.isOfHosts()
+                            ? "backup of "
+                                    + GroupNames.count(taken.result().groups().size()) + " in "
+                                    + directory.backup(header.slot()).getFileName()
+                            : "backup of slot " + header.slot() + " from "
+                                    + taken.result().member())
+                    + ", "
                     + Instant.ofEpochMilli(header.writtenMillis()).truncatedTo(ChronoUnit.SECONDS)
                     + (header.isStale() ? "; WARNING: it is stale, as no quorum confirmed it" : ""));
             return header;
@@ -109,6 +113,7 @@ final class BackupScheduler implements AutoCloseable {
     /** Cancels the running backup, and waits for its thread. */
     @Override
     public void close() {
+        running = null;
         Thread last = thread;
         if (last == null) {
             return;

@@ -57,11 +57,27 @@ final class BackupSource implements RestoreSource {
             throw new IOException(check.problem());
         }
         BackupHeader header = check.requireHeader();
-        if (header.slot() > upToSlot || header.logTimeMillis() > upToMillis) {
+        if (header.isOfHosts() && header.logTimeMillis() > upToMillis) {
+            throw new IOException(place + " began at " + Instant.ofEpochMilli(header.logTimeMillis())
+                    + ", so an earlier state cannot be restored");
+        } else if (header.slot() > upToSlot || header.logTimeMillis() > upToMillis) {
             throw new IOException(place + " contains only the state after slot " + header.slot() + " ("
                     + Instant.ofEpochMilli(header.logTimeMillis()) + "), so an earlier state cannot be restored");
         }
         return new BackupSource(check, keys);
+    }
+
+    /** {@return whether a file or directory is a backup of hosts; false if it is not readable} */
+    static boolean isOfHosts(Path place) throws IOException {
+        if (Files.isDirectory(place)) {
+            BackupHeader newest = new BackupDirectory(place).newestHeader();
+            return newest != null && newest.isOfHosts();
+        }
+        try (BackupInput in = BackupInput.open(place)) {
+            return in.header().isOfHosts();
+        } catch (IOException e) {
+            return false; // The caller reports the problem when it opens the file.
+        }
     }
 
     private static FileCheck check(Path file, @Nullable BackupKeys keys) throws IOException {
@@ -147,6 +163,8 @@ final class BackupSource implements RestoreSource {
     static String mismatch(Path file, BackupHeader header, BackupHeader backup) {
         if (header.isOfOtherCluster(backup)) {
             return file + " belongs to a different cluster than the backup of slot " + backup.slot();
+        } else if (!header.group().equals(backup.group())) {
+            return file + " covers other groups than the backup of slot " + backup.slot();
         } else if (header.slot() > backup.slot() && isDowngrade(header, backup)) {
             return file + " is not encrypted, although the backup before it is";
         }
@@ -159,6 +177,10 @@ final class BackupSource implements RestoreSource {
 
     static String staleWarning(Path file) {
         return file + " is stale: no quorum confirmed it, so it may lack commands that had been acknowledged";
+    }
+
+    BackupHeader header() {
+        return header;
     }
 
     @Override

@@ -7,9 +7,7 @@ import dev.multipaxos.operator.SnapshotCopy.Source;
 import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -31,10 +29,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>If that member fails, the backup starts over with the remaining members.
  * </ol>
  */
-final class BackupTask {
-
-    /** A finished backup. */
-    record Taken(BackupHeader header, BackupResult result) {}
+final class BackupTask implements BackupWriter {
 
     /** The outcome of a read barrier on one member. {@code failure} is empty if the member passed the barrier. */
     private record Barrier(Entry member, long slot, String failure) {}
@@ -49,24 +44,8 @@ final class BackupTask {
         this.options = options;
     }
 
-    /** Writes a new file that only its owner can read, and makes its content durable. */
-    Taken toFile(Path file) throws IOException {
-        try (FileChannel channel = PrivateFiles.create(file)) {
-            Taken taken = write(Channels.newOutputStream(channel), channel);
-            channel.force(true);
-            return taken;
-        }
-    }
-
-    /**
-     * Writes to a stream. A stream cannot be rewound, so the backup cannot fail over to another member once the first
-     * byte has been written.
-     */
-    Taken toStream(OutputStream out) throws IOException {
-        return write(out, null);
-    }
-
-    private Taken write(OutputStream out, @Nullable FileChannel file) throws IOException {
+    @Override
+    public Taken write(OutputStream out, @Nullable FileChannel file) throws IOException {
         BackupCipher.Key key = BackupCipher.Key.current(options.keys());
         while (true) {
             long begunMillis = System.currentTimeMillis();

@@ -33,6 +33,7 @@ final class BackupVerifier {
         } else {
             checkFile(place, true);
         }
+        checkGroups(place);
         if (keys == null && files.stream().anyMatch(file -> !file.keyId().isEmpty())) {
             notes.add("only the checksums of encrypted files were verified: supply the keys (--keys) to"
                     + " verify that they can be decrypted");
@@ -41,6 +42,36 @@ final class BackupVerifier {
             notes.add("unencrypted files that users other than their owner may read: " + exposed);
         }
         return new BackupReport(files, restorable(), problems, notes);
+    }
+
+    /** Checks that each group in a backup of hosts can be restored, unless the files are known to be unusable. */
+    private void checkGroups(Path place) throws IOException {
+        BackupHeader header = backups.isEmpty() ? null : backups.get(0).requireHeader();
+        if (header == null || !header.isOfHosts()) {
+            return;
+        }
+        notes.add("this is a backup of hosts, so the slots in this report number batches of entries from many groups");
+        boolean isContinuous = Files.isDirectory(place)
+                && !new BackupDirectory(place).backups().isEmpty();
+        for (FileCheck backup : isContinuous ? backups.subList(backups.size() - 1, backups.size()) : backups) {
+            if (keys == null && !backup.requireHeader().keyId().isEmpty()) {
+                continue;
+            }
+            Path source = isContinuous ? place : backup.file();
+            try (HostRestore plan = new HostRestore(HostBackupSource.open(
+                    source, RestorePoint.UNLIMITED, RestorePoint.UNLIMITED, keys, group -> true))) {
+                notes.add(source + " has " + GroupNames.count(plan.groups().size())
+                        + (plan.isConsistent() ? "" : ", which were copied at different moments"));
+                plan.warnings().stream()
+                        .filter(warning -> !notes.contains(warning))
+                        .forEach(notes::add);
+                if (problems.isEmpty() && !plan.shortfall().isEmpty()) {
+                    problems.add(plan.shortfall());
+                }
+            } catch (IOException e) {
+                problems.add(FileCheck.describe(source, e));
+            }
+        }
     }
 
     private void checkDirectory(BackupDirectory directory) throws IOException {

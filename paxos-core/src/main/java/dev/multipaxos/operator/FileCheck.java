@@ -39,7 +39,9 @@ record FileCheck(Path file, @Nullable BackupHeader header, long lastSlot, String
                                 + " preceding backup");
             }
             in.unlock(keys);
-            if (in.isReadable() && SnapshotCodec.readHeader(in.content()).slot() != header.slot()) {
+            if (in.isReadable()
+                    && !header.isOfHosts()
+                    && SnapshotCodec.readHeader(in.content()).slot() != header.slot()) {
                 throw new IOException(file + " is damaged: its snapshot is not that of slot " + header.slot());
             }
             in.readToEnd();

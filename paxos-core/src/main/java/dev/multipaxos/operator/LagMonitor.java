@@ -110,6 +110,21 @@ final class LagMonitor {
         failure = why;
     }
 
+    /**
+     * Records the state of a copy of many groups, each of which has its own confirmations.
+     *
+     * @param obstacle why some groups cannot be copied; empty if all groups advance
+     */
+    void summarize(long copiedSlots, long chosenSlots, long allCompleteMillis, String obstacle) {
+        if (obstacle.isEmpty() && (copiedSlots != copiedSlot || allCompleteMillis > completeMillis)) {
+            advanced();
+        }
+        copiedSlot = copiedSlots;
+        clusterSlot = chosenSlots;
+        completeMillis = allCompleteMillis;
+        failure = obstacle;
+    }
+
     private void checkTarget() {
         if (hasTarget() && copiedSlot >= targetSlot) {
             targetSlot = NO_TARGET;

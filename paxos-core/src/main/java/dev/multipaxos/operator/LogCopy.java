@@ -8,16 +8,14 @@ import dev.multipaxos.wire.client.ClientMessage.Operated;
 import dev.multipaxos.wire.stored.BackupHeader;
 import dev.multipaxos.wire.stored.LogPart;
 import java.io.IOException;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,23 +23,16 @@ import org.jspecify.annotations.Nullable;
  * can provide the next part of the log, because chosen values are the same everywhere. Owned by one thread.
  */
 final class LogCopy {
-    private static final long FILE_BYTES = 64 << 20;
     private static final long IDLE_MILLIS = 200;
     private static final long RETRY_MILLIS_MAX = 2_000;
 
-    private final ClusterProbe probe;
     private final BackupDirectory directory;
-    private final BackupOptions options;
+    private final LogFileWriter files;
     private final BackupScheduler backups;
     private final FollowListener listener;
     private final LagMonitor lag;
     private final LogSource source;
     private BackupHeader newest;
-    private BackupCipher.@Nullable Key key; // The key of the current log file.
-    private @Nullable BackupProgress stored;
-    private @Nullable FileChannel file; // This is null until the next part arrives.
-    private @Nullable BackupOutput log;
-    private final List<Path> written = new ArrayList<>(); // The log files that this run wrote after the newest backup.
     private long next; // The next slot to copy.
     private int failures; // The number of consecutive failures.
 
@@ -52,7 +43,8 @@ final class LogCopy {
      *     already has a backup
      */
     static void run(
-            ClusterProbe probe,
+            MemberRequests requests,
+            List<String> members,
             Path place,
             Duration every,
             BackupOptions options,
@@ -61,16 +53,25 @@ final class LogCopy {
             throws IOException {
         BackupDirectory directory = new BackupDirectory(PrivateFiles.createDirectory(place));
         try (FileChannel lock = PrivateFiles.open(place.resolve("LOCK"));
-                FileLock mine = lock(lock);
-                BackupScheduler backups = new BackupScheduler(probe, directory, options, every.toMillis(), listener)) {
+                FileLock mine = lock(lock)) {
             if (mine == null) {
                 throw new IOException(place + " is in use by another continuous backup");
             }
-            LogCopy copy = new LogCopy(probe, directory, options, backups, listener);
-            if (!waitsAtStart) {
-                copy.source.address();
+            ClusterProbe probe = new ClusterProbe(requests.forGroup(null), members);
+            BackupHeader any = directory.newestHeader();
+            String only = Objects.requireNonNullElse(requests.name(), "");
+            if (any == null ? BackupWriter.isOfHosts(probe, requests) : any.isOfHosts() || !only.isEmpty()) {
+                HostLogCopy.run(probe, directory, only, every, options, listener, waitsAtStart && any != null);
+                return;
             }
-            copy.follow();
+            try (BackupScheduler backups =
+                    new BackupScheduler(() -> new BackupTask(probe, options), directory, every.toMillis(), listener)) {
+                LogCopy copy = new LogCopy(probe, directory, options, backups, listener);
+                if (!waitsAtStart) {
+                    copy.source.address();
+                }
+                copy.follow();
+            }
         } catch (IOException e) {
             if (!Thread.currentThread().isInterrupted()) { // An interrupt is the normal way to stop.
                 throw e;
@@ -93,13 +94,11 @@ final class LogCopy {
             BackupScheduler backups,
             FollowListener listener)
             throws IOException {
-        this.probe = probe;
         this.directory = directory;
-        this.options = options;
         this.backups = backups;
         this.listener = listener;
-        this.key = BackupCipher.Key.current(options.keys());
-        this.newest = resume(probe, directory, key == null ? "" : key.id(), backups, listener);
+        this.files = new LogFileWriter(directory, probe, options.keys());
+        this.newest = resume(probe, directory, files.keyId(), backups, listener);
         long last = directory.lastSlot();
         this.next = (last == 0 ? newest.slot() : last) + 1;
         this.lag = new LagMonitor(
@@ -120,19 +119,7 @@ final class LogCopy {
             BackupScheduler backups,
             FollowListener listener)
             throws IOException {
-        BackupHeader any = directory.newestHeader();
-        if (any != null) {
-            if (keyId.isEmpty() && !any.keyId().isEmpty()) {
-                throw new IOException("the backups in " + directory.place() + " are encrypted with key '" + any.keyId()
-                        + "': supply the keys (--keys), or use another directory");
-            }
-            probe.expect(any, "the backups in " + directory.place());
-            FileCheck progress = directory.checkProgress(null);
-            // The progress record may contain the cluster's instance id even if the backup does not.
-            if (progress != null && progress.isIntact()) {
-                probe.learnInstance(progress.requireHeader().instanceId());
-            }
-        }
+        expectCluster(probe, directory, keyId, "");
         List<Path> files = directory.backups();
         for (int i = files.size() - 1; i >= 0; i--) {
             FileCheck check = FileCheck.ofBackup(files.get(i), null);
@@ -148,6 +135,35 @@ final class LogCopy {
         }
         awaitFirstCommand(probe, listener);
         return backups.take();
+    }
+
+    /**
+     * Binds the probe to the cluster of the backups in the directory, and checks that they can be continued.
+     *
+     * @param only the name of the only group to copy; empty for a whole cluster
+     * @return the newest header in the directory; null if there is none
+     */
+    static @Nullable BackupHeader expectCluster(
+            ClusterProbe probe, BackupDirectory directory, String keyId, String only) throws IOException {
+        BackupHeader any = directory.newestHeader();
+        if (any != null) {
+            if (keyId.isEmpty() && !any.keyId().isEmpty()) {
+                throw new IOException("the backups in " + directory.place() + " are encrypted with key '" + any.keyId()
+                        + "': supply the keys (--keys), or use another directory");
+            }
+            if (!any.group().equals(only)) {
+                throw new IOException("the backups in " + directory.place() + " cover "
+                        + (any.group().isEmpty() ? "a whole cluster" : "only " + GroupNames.quote(any.group()))
+                        + ": use another directory");
+            }
+            probe.expect(any, "the backups in " + directory.place());
+            FileCheck progress = directory.checkProgress(null);
+            // The progress record may contain the cluster's instance id even if the backup does not.
+            if (progress != null && progress.isIntact()) {
+                probe.learnInstance(progress.requireHeader().instanceId());
+            }
+        }
+        return any;
     }
 
     /** Waits for the first command, because a cluster has no snapshot before its first slot. */
@@ -180,7 +196,7 @@ final class LogCopy {
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 try {
-                    storeProgress();
+                    files.storeProgress(newest, lag.progress());
                     lag.report();
                     step();
                     failures = 0;
@@ -192,15 +208,7 @@ final class LogCopy {
                 }
             }
         } finally {
-            endFile();
-        }
-    }
-
-    private void storeProgress() throws IOException {
-        BackupProgress progress = lag.progress();
-        if (!progress.equals(stored)) {
-            progress.write(directory, newest, probe.instanceId(), key);
-            stored = progress;
+            files.close();
         }
     }
 
@@ -228,20 +236,10 @@ final class LogCopy {
         }
     }
 
-    /**
-     * Takes a new backup if the newest backup, or a log file that follows that backup, has been deleted. The current
-     * state cannot be restored without all of these files.
-     */
     private void replaceDeletedFiles() throws IOException {
-        written.removeIf(path -> BackupDirectory.slotOf(path) <= newest.slot());
-        Path missing = Stream.concat(Stream.of(directory.backup(newest.slot())), written.stream())
-                .filter(Files::notExists)
-                .findFirst()
-                .orElse(null);
-        if (missing != null) {
-            listener.event("WARNING: " + missing + " has disappeared, so a new backup will be taken");
+        if (files.reportDeletedFile(newest, listener)) {
             newest = backups.take();
-            written.clear();
+            files.startOver();
             continueAt(newest.slot() + 1);
             lag.copied(newest.slot());
         }
@@ -287,28 +285,11 @@ final class LogCopy {
             throw new SnapshotCopy.CopyAborted(
                     source.address() + " sent slot " + slots.get(0).slot() + " instead of slot " + next, null);
         }
-        BackupOutput to = log;
-        FileChannel channel = file;
-        if (to == null || channel == null) {
-            key = BackupCipher.Key.current(options.keys());
-            channel = PrivateFiles.create(directory.log(next));
-            file = channel;
-            written.add(directory.log(next));
-            PrivateFiles.syncParent(directory.log(next));
-            to = new BackupOutput(
-                    Channels.newOutputStream(channel),
-                    newest.forLog(next, System.currentTimeMillis(), probe.instanceId()),
-                    key);
-            log = to;
-        }
         long last = next + slots.size() - 1;
-        to.writeLog(part, last);
-        channel.force(false);
+        files.append(newest, next, last, part);
         lag.copied(last);
         if (next <= newest.slot() && last >= newest.slot()) {
             continueAt(newest.slot() + 1);
-        } else if (channel.position() >= FILE_BYTES) {
-            continueAt(last + 1);
         } else {
             next = last + 1;
         }
@@ -316,16 +297,7 @@ final class LogCopy {
 
     /** Closes the current file. The next file starts at the given slot. */
     private void continueAt(long slot) throws IOException {
-        endFile();
+        files.close();
         next = slot;
-    }
-
-    private void endFile() throws IOException {
-        FileChannel channel = file;
-        if (channel != null) {
-            channel.close();
-        }
-        file = null;
-        log = null;
     }
 }

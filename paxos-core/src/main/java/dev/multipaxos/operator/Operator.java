@@ -8,7 +8,10 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.client.ClientMessage.Description;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;
 import dev.multipaxos.wire.client.ClientMessage.Operate;
@@ -368,6 +371,10 @@ public final class Operator implements AutoCloseable {
      *     confirms that the member is up to date
      */
     public long backUp(String member, OutputStream out) throws IOException {
+        Description described = Waits.await(requests.forGroup(null).describe(member));
+        if (BootstrapConfigCodec.decode(described.foundingRecord()).group() == BootstrapConfig.CATALOG) {
+            return backUp(List.of(member), out, BackupOptions.defaults()).slot(); // No host needs to have all groups.
+        }
         long begunMillis = System.currentTimeMillis();
         long deadline = System.nanoTime() + requests.timeout().toNanos();
         while (true) {
@@ -396,6 +403,9 @@ public final class Operator implements AutoCloseable {
      * Writes a backup file. The backup contains every command acknowledged before this call, unless the options allow a
      * stale backup. The file appears only when it is complete and durable, and only its owner can read it.
      *
+     * <p>A backup of hosts covers all groups, or only the group that was selected with {@link #group}. It fails, and
+     * names the groups, if some groups cannot be copied.
+     *
      * @param members the addresses of some members, as {@code host:port}
      * @param file a file that does not exist yet
      * @param options the encryption keys, and whether a stale backup is acceptable
@@ -410,7 +420,8 @@ public final class Operator implements AutoCloseable {
         String unique = Long.toHexString(ThreadLocalRandom.current().nextLong());
         Path unfinished = file.resolveSibling(file.getFileName() + "." + unique + ".new");
         try {
-            BackupTask.Taken taken = new BackupTask(new ClusterProbe(requests, members), options).toFile(unfinished);
+            BackupWriter.Taken taken =
+                    BackupWriter.of(requests, members, options).toFile(unfinished);
             requireAbsent(file);
             PrivateFiles.rename(unfinished, file);
             return taken.result();
@@ -437,9 +448,7 @@ public final class Operator implements AutoCloseable {
      *     unusable
      */
     public BackupResult backUp(List<String> members, OutputStream out, BackupOptions options) throws IOException {
-        return new BackupTask(new ClusterProbe(requests, members), options)
-                .toStream(out)
-                .result();
+        return BackupWriter.of(requests, members, options).write(out, null).result();
     }
 
     /**
@@ -455,8 +464,7 @@ public final class Operator implements AutoCloseable {
      */
     public void follow(Path directory, List<String> members, Duration backupEvery, Consumer<String> news)
             throws IOException {
-        ClusterProbe probe = new ClusterProbe(requests, members);
-        LogCopy.run(probe, directory, backupEvery, BackupOptions.defaults(), news::accept, true);
+        LogCopy.run(requests, members, directory, backupEvery, BackupOptions.defaults(), news::accept, true);
     }
 
     /**
@@ -477,7 +485,7 @@ public final class Operator implements AutoCloseable {
     public void follow(
             Path directory, List<String> members, Duration backupEvery, BackupOptions options, FollowListener listener)
             throws IOException {
-        LogCopy.run(new ClusterProbe(requests, members), directory, backupEvery, options, listener, false);
+        LogCopy.run(requests, members, directory, backupEvery, options, listener, false);
     }
 
     /**

@@ -1,6 +1,9 @@
 package dev.multipaxos.operator;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.catalog.CatalogCodec;
+import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;
 import dev.multipaxos.wire.client.ClientMessage.Operated;
@@ -88,7 +91,16 @@ public final class PlacementChanges {
         return value;
     }
 
+    /** Creates a group that is being restored. */
+    void createSeeded(CatalogCommand.Create create) throws IOException {
+        run(HostTask.CREATE_SEEDED, create.name(), 0, 0, CatalogCodec.encode(create));
+    }
+
     private void run(HostTask task, String group, int host, int number) throws IOException {
+        run(task, group, host, number, Bytes.EMPTY);
+    }
+
+    private void run(HostTask task, String group, int host, int number, Bytes body) throws IOException {
         ClusterSurvey survey = probe.survey(id -> false, false);
         if (!probe.isCatalog()) {
             throw new PaxosException.NotExecuted("the members are standalone nodes, not hosts");
@@ -102,14 +114,14 @@ public final class PlacementChanges {
         String address = selectHost(survey, host);
         Operated response;
         try {
-            response = send(address, task, group, host, number);
+            response = send(address, task, group, host, number, body);
             for (long moves = 0; response.status() == Status.UNKNOWN; ) {
                 if (response.bytes() != moves) {
                     moves = response.bytes();
                     progress.accept(moves);
                 }
                 Waits.pause(MemberRequests.RETRY_MILLIS);
-                response = send(address, HostTask.POLL, "", 0, (int) response.slot());
+                response = send(address, HostTask.POLL, "", 0, (int) response.slot(), Bytes.EMPTY);
             }
         } catch (PaxosException.Unavailable e) {
             throw unknown(String.valueOf(e.getMessage()));
@@ -126,9 +138,10 @@ public final class PlacementChanges {
                 "the outcome of the change is unknown, and the hosts may still complete it: " + why);
     }
 
-    private Operated send(String address, HostTask task, String group, int host, int number) throws IOException {
+    private Operated send(String address, HostTask task, String group, int host, int number, Bytes body)
+            throws IOException {
         return Waits.await(
-                probe.requests().sendToHost(address, id -> new HostRequest(id, task, group, host, number), 0));
+                probe.requests().sendToHost(address, id -> new HostRequest(id, task, group, host, number, body), 0));
     }
 
     /**

@@ -1,32 +1,21 @@
 package dev.multipaxos.operator;
 
+import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.core.Ballot;
-import dev.multipaxos.core.Record;
-import dev.multipaxos.core.Register;
-import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.journal.RecordAppender;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
-import dev.multipaxos.wire.FeatureLevels;
-import dev.multipaxos.wire.Requirement;
-import dev.multipaxos.wire.stored.SnapshotCodec;
-import dev.multipaxos.wire.stored.SnapshotPart;
-import java.io.BufferedInputStream;
+import dev.multipaxos.wire.catalog.HostEntry;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,89 +29,33 @@ import org.jspecify.annotations.Nullable;
  * members. Then start the members as usual with {@code member(id, membership)}. The membership and {@code Limits.alpha}
  * must be the same as in the restore.
  *
+ * <p>A cluster of hosts is restored in the same way, with one data directory for each host. {@link #groups} lists its
+ * groups, and {@link #onlyGroup} selects one of them.
+ *
  * <p>Not thread-safe.
  */
 public final class Restoration implements AutoCloseable {
-    private static final int BUFFER_BYTES = 256 << 10;
-    /** The amount of log that is written between two fsyncs. */
-    private static final int SYNC_BYTES = 4 << 20;
+    private static final long UNLIMITED = RestorePoint.UNLIMITED;
+    private static final String NEEDS_SELECTION =
+            "each group has its own slots: select one group (--group), or specify a time instead of a slot";
 
-    private static final long UNLIMITED = Long.MAX_VALUE;
+    /** Plans the restore of a single group of hosts. */
+    private interface Selector {
+        HostRestore select(String name) throws IOException;
+    }
 
-    private final RestoreSource restoreSource;
-    private final long last;
-    private final Instant lastTime;
-    private final String shortfall;
-    private final List<String> warnings;
+    private final @Nullable Selector selector; // Null for a cluster of nodes.
+    private RestorePlan plan;
+    private boolean needsSelection; // Whether a slot was specified for several groups.
     private boolean keepsSessions = true;
     private boolean allowsIncomplete;
+    private boolean allowsInconsistent;
     private int alpha;
 
-    private Restoration(RestoreSource restoreSource, long upToSlot, long upToMillis) throws IOException {
-        this.restoreSource = restoreSource;
-        this.alpha = restoreSource.founding().alpha();
-        End end = new End(restoreSource, upToSlot, upToMillis);
-        if (!end.isReached) {
-            restoreSource.log(end);
-        }
-        this.last = end.slot;
-        this.lastTime = Instant.ofEpochMilli(end.timeMillis);
-        this.warnings = List.copyOf(restoreSource.warnings());
-        long completeMillis = Math.max(restoreSource.completeMillis(), end.timeMillis);
-        if (end.isReached) {
-            this.shortfall = "";
-        } else if (restoreSource.missing().isEmpty() && upToMillis != UNLIMITED && upToMillis > completeMillis) {
-            this.shortfall = "the backup is known to be complete only up to " + Instant.ofEpochMilli(completeMillis)
-                    + ", not up to " + Instant.ofEpochMilli(upToMillis);
-        } else {
-            this.shortfall = restoreSource.missing();
-        }
-    }
-
-    /** Finds the last slot to restore. */
-    private static final class End implements RestoreSource.Visitor {
-        private final long upToSlot;
-        private final long upToMillis;
-        private long slot;
-        private long timeMillis;
-        // This is true if the search ended at the requested slot or time, not at the end of the log.
-        private boolean isReached;
-
-        End(RestoreSource restoreSource, long upToSlot, long upToMillis) {
-            this.upToSlot = upToSlot;
-            this.upToMillis = upToMillis;
-            this.slot = restoreSource.snapshotSlot();
-            this.timeMillis = restoreSource.snapshotTimeMillis();
-            this.isReached = slot == upToSlot;
-        }
-
-        @Override
-        public boolean chosen(Record.Chosen next) {
-            long stamp = next.value() instanceof Value.Batch batch ? batch.stampMillis() : timeMillis;
-            if (stamp <= upToMillis) {
-                slot = next.slot();
-                timeMillis = Math.max(timeMillis, stamp);
-            }
-            isReached = stamp > upToMillis || slot == upToSlot;
-            return !isReached;
-        }
-    }
-
-    /**
-     * Visits exactly the slots that were found when the source was opened. If a backup directory is in use, files may
-     * have been added or deleted since then. Added slots are ignored, and missing slots cause an exception.
-     */
-    private void visit(RestoreSource.Visitor visitor) throws IOException {
-        long[] shown = {restoreSource.snapshotSlot()};
-        if (shown[0] < last) {
-            restoreSource.log(next -> {
-                shown[0] = next.slot();
-                return visitor.chosen(next) && next.slot() < last;
-            });
-        }
-        if (shown[0] < last) {
-            throw new IOException("slot " + (shown[0] + 1) + " has disappeared from the backup during the restore");
-        }
+    private Restoration(RestorePlan plan, @Nullable Selector selector) {
+        this.plan = plan;
+        this.selector = selector;
+        this.alpha = plan.founding().alpha();
     }
 
     /**
@@ -202,12 +135,32 @@ public final class Restoration implements AutoCloseable {
     }
 
     private static Restoration open(Path backup, long slot, long millis, @Nullable BackupKeys keys) throws IOException {
-        Restoration restoration = new Restoration(BackupSource.open(backup, slot, millis, keys), slot, millis);
-        if (slot != UNLIMITED && restoration.last < slot) {
-            throw new IOException(backup + " ends with slot " + restoration.last + ", before slot " + slot
+        if (BackupSource.isOfHosts(backup)) {
+            return openHosts(backup, slot, millis, keys);
+        }
+        Restoration restoration =
+                new Restoration(new NodeRestore(BackupSource.open(backup, slot, millis, keys), slot, millis), null);
+        if (slot != UNLIMITED && restoration.slot() < slot) {
+            throw new IOException(backup + " ends with slot " + restoration.slot() + ", before slot " + slot
                     + (restoration.trouble().isEmpty() ? "" : ": " + restoration.trouble()));
         }
         return restoration;
+    }
+
+    private static Restoration openHosts(Path backup, long slot, long millis, @Nullable BackupKeys keys)
+            throws IOException {
+        HostRestore all = new HostRestore(HostBackupSource.open(backup, UNLIMITED, millis, keys, group -> true));
+        if (slot == UNLIMITED) {
+            return new Restoration(all, name -> all);
+        }
+        Restoration restoration = new Restoration(
+                all,
+                name -> new HostRestore(HostBackupSource.open(
+                        backup, slot, millis, keys, group -> group.name().equals(name))));
+        restoration.needsSelection = true;
+        return all.groups().size() == 1
+                ? restoration.onlyGroup(all.groups().get(0).name())
+                : restoration;
     }
 
     /**
@@ -221,22 +174,110 @@ public final class Restoration implements AutoCloseable {
      * @throws IOException if the storage cannot be read or lacks required data
      */
     public static Restoration ofSurvivor(DurableStorage survivor) throws IOException {
-        return new Restoration(new SurvivorSource(survivor), UNLIMITED, UNLIMITED);
+        return SurvivorSource.foundingOf(survivor).group() == BootstrapConfig.CATALOG
+                ? ofSurvivingHosts(List.of(survivor))
+                : new Restoration(new NodeRestore(SurvivorSource.open(survivor), UNLIMITED, UNLIMITED), null);
     }
 
-    /** {@return the last slot that is restored} */
+    /**
+     * Opens the data directories of surviving hosts, like {@link #ofSurvivor}. Each group is taken from its best
+     * surviving replica, and {@link #groups} reports what each group may have lost.
+     *
+     * @param survivors the storages of the surviving hosts, in any order. Pass the same storages, or copies of them,
+     *     when restoring each host
+     * @return the restoration
+     * @throws IOException if a storage cannot be read, or the storages do not belong to the hosts of one cluster
+     * @throws IllegalArgumentException if the list is empty
+     */
+    public static Restoration ofSurvivingHosts(List<? extends DurableStorage> survivors) throws IOException {
+        if (survivors.isEmpty()) {
+            throw new IllegalArgumentException("specify the storage of at least one surviving host");
+        }
+        HostRestore all = new HostRestore(new HostSurvivors(survivors));
+        return new Restoration(all, name -> all);
+    }
+
+    /** {@return whether the old cluster consists of hosts, in which case the new cluster does too} */
+    public boolean isOfHosts() {
+        return selector != null;
+    }
+
+    /** {@return the groups of a cluster of hosts, oldest first; empty for a cluster of nodes} */
+    public List<RestoredGroup> groups() {
+        return plan instanceof HostRestore hosts ? hosts.groups() : List.of();
+    }
+
+    /**
+     * Restores only one group of a cluster of hosts.
+     *
+     * @param name the group's name
+     * @return this
+     * @throws IOException if the group does not exist at the point that is restored, or the backup cannot be read
+     */
+    public Restoration onlyGroup(String name) throws IOException {
+        return onlyGroup(name, name);
+    }
+
+    /**
+     * Restores only one group of a cluster of hosts, under another name.
+     *
+     * @param name the group's name in the old cluster
+     * @param newName the group's name in the new cluster
+     * @return this
+     * @throws IOException if the group does not exist at the point that is restored, or the backup cannot be read
+     * @throws IllegalArgumentException if the new name is not a valid name of a group
+     */
+    public Restoration onlyGroup(String name, String newName) throws IOException {
+        if (newName.isEmpty() || Bytes.utf8(newName).length() > GroupType.NAME_BYTES_MAX) {
+            throw new IllegalArgumentException(
+                    "the name of a group must have 1 to " + GroupType.NAME_BYTES_MAX + " bytes");
+        } else if (selector == null) {
+            throw new IOException("the old cluster consists of nodes, so it has no " + GroupNames.quote(name));
+        }
+        plan = selector.select(name).only(name, newName);
+        needsSelection = false;
+        return this;
+    }
+
+    /** {@return the last slot that is restored; for hosts, the sum of the last slots of the groups} */
     public long slot() {
-        return last;
+        return plan.slot();
     }
 
     /** {@return the log time of the last command that is restored} */
     public Instant time() {
-        return lastTime;
+        return Instant.ofEpochMilli(plan.timeMillis());
     }
 
-    /** {@return the {@link #shortfall} and the {@link #warnings} as one text; empty if there are none} */
+    /**
+     * {@return whether all restored groups had the restored state at one moment} If not, each group is still correct by
+     * itself, but one group may have a command that was submitted after a command that another group lacks.
+     */
+    public boolean isConsistent() {
+        return !(plan instanceof HostRestore hosts) || hosts.isConsistent();
+    }
+
+    /**
+     * {@return a human-readable reason why the restore could break the transactions of {@code paxos-ranges}, or an empty
+     * string} If there is such a reason, {@link #restore} fails unless {@link #allowInconsistent} was called.
+     */
+    public String inconsistency() {
+        return plan instanceof HostRestore hosts ? hosts.inconsistency() : "";
+    }
+
+    /**
+     * Allows a restore despite an {@link #inconsistency}.
+     *
+     * @return this
+     */
+    public Restoration allowInconsistent() {
+        allowsInconsistent = true;
+        return this;
+    }
+
+    /** {@return the {@link #shortfall}, the {@link #inconsistency} and the {@link #warnings} as one text; empty if there are none} */
     public String trouble() {
-        return Stream.concat(Stream.of(shortfall), warnings.stream())
+        return Stream.concat(Stream.of(shortfall(), inconsistency()), warnings().stream())
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
     }
@@ -246,7 +287,7 @@ public final class Restoration implements AutoCloseable {
      * reason, {@link #restore} fails unless {@link #allowIncomplete} was called.
      */
     public String shortfall() {
-        return shortfall;
+        return needsSelection ? NEEDS_SELECTION : plan.shortfall();
     }
 
     /**
@@ -254,7 +295,7 @@ public final class Restoration implements AutoCloseable {
      * that was not needed.
      */
     public List<String> warnings() {
-        return warnings;
+        return plan.warnings();
     }
 
     /**
@@ -275,20 +316,12 @@ public final class Restoration implements AutoCloseable {
      * @throws IOException if the backup cannot be read
      */
     public Membership oldMembership() throws IOException {
-        Register register = null;
-        if (restoreSource.snapshotSlot() > 0) {
-            try (InputStream in = snapshot()) {
-                register = SnapshotCodec.readHeader(in).register();
-            }
-        }
-        RestoredMembership membership = new RestoredMembership(restoreSource.founding(), register);
-        visit(membership);
-        return membership.membership();
+        return plan.oldMembership();
     }
 
     /** {@return the id of the old cluster} */
     public long cluster() {
-        return restoreSource.cluster();
+        return BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(plan.founding()));
     }
 
     /**
@@ -328,64 +361,72 @@ public final class Restoration implements AutoCloseable {
      * @throws PaxosException.InvalidConfiguration if the membership or alpha is invalid, or the node is not a member
      */
     public void restore(int node, Membership membership, String founding, DurableStorage storage) throws IOException {
-        if (!shortfall.isEmpty() && !allowsIncomplete) {
-            throw new IOException("nothing was restored: " + shortfall
-                    + ". Use another copy if there is one, or accept the state up to slot " + last + " at " + lastTime
-                    + " (--allow-incomplete)");
-        }
-        List<Value> ends = keepsSessions ? List.of() : sessions().ends();
-        BootstrapConfig record = record(node, membership, founding, last + ends.size());
+        requireUsable();
+        RestorePlan.Target target =
+                new RestorePlan.Target(node, config(node, membership, founding), founding.strip(), keepsSessions);
         Bytes stored = storage.foundingRecord();
         if (stored == null || stored.length() > 0) {
             throw new IOException(storage + (stored == null ? " cannot report whether it is empty" : " is not empty")
                     + ": restore into an empty directory");
         }
         try (storage) {
-            storage.open(node, BootstrapConfigCodec.encode(record));
-            storage.replay((group, kind, slotFrom, slotTo, body) -> {});
-            write(record, ends, storage);
+            plan.write(target, storage);
         } catch (IOException e) {
             throw new IOException(
                     e.getMessage() + ". A node cannot start from the partially restored data: empty " + storage, e);
         }
     }
 
-    private OpenSessions sessions() throws IOException {
-        OpenSessions sessions = new OpenSessions();
-        if (restoreSource.snapshotSlot() > 0) {
-            try (InputStream in = snapshot()) {
-                sessions.begin(in);
-            }
+    /**
+     * Creates the restored group in a running cluster of hosts. The source must have only one group, or one group must
+     * have been selected with {@link #onlyGroup}. The group serves no calls until a majority of its replicas have the
+     * complete data. If this method fails after it has created the group, call it again or remove the group.
+     *
+     * <p>If the hosts have an {@link dev.multipaxos.spi.Authorizer}, the operator needs the permissions {@code OPERATE}
+     * and {@code CHANGE_MEMBERS} for the group.
+     *
+     * @param operator the operator that sends the requests
+     * @param hosts the addresses of some hosts, as {@code host:port}
+     * @throws IOException if there is a {@link #shortfall}, or the source cannot be read
+     * @throws PaxosException.NotExecuted if a group with this name exists, or the hosts cannot run the group
+     * @throws PaxosException.Unavailable if a host does not receive the data
+     * @throws PaxosException.InvalidConfiguration if {@link #withoutSessions} was called
+     */
+    public void restoreInto(Operator operator, List<String> hosts) throws IOException {
+        if (!(plan instanceof HostRestore groups)) {
+            throw new IOException("nothing was restored: only a group of hosts can be restored into a running cluster");
+        } else if (!keepsSessions) {
+            throw new PaxosException.InvalidConfiguration(
+                    List.of("a restore into a running cluster cannot end the old sessions; they expire by themselves"));
         }
-        visit(sessions);
-        return sessions;
+        requireUsable();
+        groups.upload(operator.requests().forGroup(null), hosts);
     }
 
-    private void write(BootstrapConfig record, List<Value> ends, DurableStorage storage) throws IOException {
-        RecordAppender records = new RecordAppender(storage, record.group());
-        if (restoreSource.snapshotSlot() > 0) {
-            copySnapshot(record, storage);
-            records.append(new Record.Installed(restoreSource.snapshotSlot()), Ballot.ZERO);
+    private void requireUsable() throws IOException {
+        if (needsSelection) {
+            throw new IOException("nothing was restored: " + NEEDS_SELECTION);
+        } else if (!shortfall().isEmpty() && !allowsIncomplete) {
+            throw new IOException("nothing was restored: " + shortfall()
+                    + (isOfHosts()
+                            ? "\nUse another copy if there is one, or accept this"
+                            : ". Use another copy if there is one, or accept the state up to slot " + slot() + " at "
+                                    + time())
+                    + " (--allow-incomplete)");
+        } else if (!inconsistency().isEmpty() && !allowsInconsistent) {
+            throw new IOException("nothing was restored: " + inconsistency()
+                    + ". Restore all groups from the file of one full backup, or accept this (--allow-inconsistent)");
         }
-        copyLog(records);
-        long end = last;
-        for (Value value : ends) {
-            records.append(new Record.Chosen(++end, value), Ballot.ZERO);
-        }
-        if (end > 0) {
-            records.append(new Record.ChosenUpTo(end), Ballot.ZERO);
-        }
-        storage.sync();
-        // Mark the journal as trimmed up to the snapshot. Otherwise a state machine with its own database would ignore
-        // the snapshot, because it uses one only if the start of the log is missing.
-        storage.trim(record.group(), restoreSource.snapshotSlot(), 0, Long.MAX_VALUE);
     }
 
-    private BootstrapConfig record(int node, Membership membership, String founding, long end) {
-        BootstrapConfig old = restoreSource.founding();
+    private BootstrapConfig config(int node, Membership membership, String founding) {
+        BootstrapConfig old = plan.founding();
         List<String> problems = new ArrayList<>(membership.problems());
         if (membership.members().stream().noneMatch(member -> member.id() == node)) {
             problems.add("node " + node + " is not among the members " + membership.members());
+        }
+        if (isOfHosts() && membership.members().stream().anyMatch(member -> member.id() > HostEntry.ID_MAX)) {
+            problems.add("the id of a host must be at most " + HostEntry.ID_MAX);
         }
         if (founding.isBlank()) {
             problems.add("founding: give the new cluster a name, and use the same name on each member");
@@ -396,86 +437,13 @@ public final class Restoration implements AutoCloseable {
             throw new PaxosException.InvalidConfiguration(problems);
         }
         BootstrapConfig record = BootstrapCheck.record(old.group(), membership, limits)
-                .withLimits(old.valueBytesMax(), old.frameBytesMax())
-                .withOrigin(new BootstrapConfig.Origin(
-                        id(founding.strip()),
-                        restoreSource.cluster(),
-                        end,
-                        restoreSource.node(),
-                        restoreSource.isRescued()));
+                .withLimits(old.valueBytesMax(), old.frameBytesMax());
         return BootstrapCheck.withAddresses(record, Address::plain);
-    }
-
-    /** {@return a 64-bit hash of a name} An accidental collision is very unlikely. */
-    private static long id(String name) {
-        long id = 0xcbf29ce484222325L; // This is FNV-1a.
-        for (byte each : Bytes.utf8(name).toArray()) {
-            id = (id ^ (each & 0xff)) * 0x100000001b3L;
-        }
-        return id;
-    }
-
-    private InputStream snapshot() throws IOException {
-        return new BufferedInputStream(Objects.requireNonNull(restoreSource.snapshot()), BUFFER_BYTES);
-    }
-
-    /** Copies the snapshot. The snapshot's header and configurations describe the old cluster, so they are replaced. */
-    private void copySnapshot(BootstrapConfig record, DurableStorage storage) throws IOException {
-        try (InputStream in = snapshot();
-                SnapshotStore.Writer writer =
-                        storage.snapshots().create(record.group(), restoreSource.snapshotSlot())) {
-            SnapshotPart.Header old = SnapshotCodec.readHeader(in);
-            for (int i = 0; i < old.configurations(); i++) {
-                SnapshotCodec.readConfiguration(in);
-            }
-            if (!old.levels().equals(FeatureLevels.NONE)) {
-                storage.require(new Requirement(old.levels(), "").encode());
-            }
-            write(
-                    writer,
-                    new SnapshotPart.Header(
-                            old.slot(),
-                            old.logTimeMillis(),
-                            old.writtenMillis(),
-                            1,
-                            old.sessions(),
-                            old.levels(),
-                            null));
-            write(writer, new SnapshotPart.Configuration(1, record));
-            byte[] buffer = new byte[BUFFER_BYTES];
-            for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                writer.write(buffer, 0, count);
-            }
-            writer.commit();
-        }
-    }
-
-    private static void write(SnapshotStore.Writer writer, SnapshotPart part) throws IOException {
-        Bytes bytes = SnapshotCodec.encode(part);
-        writer.write(bytes.array(), bytes.offset(), bytes.length());
-    }
-
-    /**
-     * Copies the log. Membership changes of the old cluster become no-ops, because they must not affect the new
-     * cluster.
-     */
-    private void copyLog(RecordAppender records) throws IOException {
-        long[] unsynced = {0};
-        visit(next -> {
-            boolean isCommands = next.value() instanceof Value.Batch;
-            records.append(isCommands ? next : new Record.Chosen(next.slot(), Value.NO_OP), Ballot.ZERO);
-            unsynced[0] += next.value().bytes();
-            if (unsynced[0] > SYNC_BYTES) {
-                unsynced[0] = 0;
-                records.storage().sync();
-            }
-            return true;
-        });
     }
 
     /** Closes the backup or the surviving member's storage. */
     @Override
     public void close() throws IOException {
-        restoreSource.close();
+        plan.close();
     }
 }

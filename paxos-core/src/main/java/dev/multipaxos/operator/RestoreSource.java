@@ -3,11 +3,13 @@ package dev.multipaxos.operator;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
+import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +73,38 @@ interface RestoreSource extends Closeable {
     /** {@return the id of the cluster} */
     default long cluster() {
         return BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(founding()));
+    }
+
+    /** {@return the content of the snapshot, which must exist} The caller closes the stream. */
+    default InputStream bufferedSnapshot() throws IOException {
+        return new BufferedInputStream(Objects.requireNonNull(snapshot()));
+    }
+
+    /** {@return the last slot that is within the limits} */
+    default RestorePoint findEnd(long upToSlot, long upToMillis) throws IOException {
+        RestorePoint end = new RestorePoint(upToSlot, upToMillis);
+        end.startAfter(snapshotSlot(), snapshotTimeMillis());
+        if (!end.isReached()) {
+            log(end);
+        }
+        return end;
+    }
+
+    /**
+     * Visits exactly the slots up to one that was found earlier. If a backup directory is in use, files may have been
+     * added or deleted since then. Added slots are ignored, and missing slots cause an exception.
+     */
+    default void logUpTo(long last, Visitor visitor) throws IOException {
+        long[] shown = {snapshotSlot()};
+        if (shown[0] < last) {
+            log(next -> {
+                shown[0] = next.slot();
+                return visitor.chosen(next) && next.slot() < last;
+            });
+        }
+        if (shown[0] < last) {
+            throw new IOException("slot " + (shown[0] + 1) + " has disappeared from the backup during the restore");
+        }
     }
 
     /** {@return a stream whose {@code close} method closes the given resource} */

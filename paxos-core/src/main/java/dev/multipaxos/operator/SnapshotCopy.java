@@ -65,7 +65,8 @@ final class SnapshotCopy {
     /** Writes the backup. {@return the header of the backup, without the encryption parameters} */
     BackupHeader write(OutputStream out, BackupCipher.@Nullable Key key) throws IOException {
         Operated id = Waits.await(requests.snapshot(member, source.slot()));
-        Bytes first = part(id, 0);
+        Parts parts = new Parts(requests, member, id);
+        Bytes first = parts.read(0);
         Description cluster = Waits.await(probe.identify(member));
         BackupHeader header = new BackupHeader(
                 false,
@@ -80,16 +81,7 @@ final class SnapshotCopy {
                 null);
         hasWritten = true;
         BackupOutput backup = new BackupOutput(out, header, key);
-        CRC32C checksum = new CRC32C();
-        long offset = 0;
-        for (Bytes part = first; part.length() > 0; part = part(id, offset)) {
-            backup.write(part);
-            checksum.update(part.array(), part.offset(), part.length());
-            offset += part.length();
-        }
-        if (offset != id.bytes() || (int) checksum.getValue() != id.checksum()) {
-            throw new CopyAborted(member + ": the copied snapshot does not match its checksum", null);
-        }
+        parts.copy(first, (part, isFirst, isLast) -> backup.write(part));
         backup.end();
         return header;
     }
@@ -103,36 +95,67 @@ final class SnapshotCopy {
         }
     }
 
-    private Bytes part(Operated id, long offset) throws IOException {
-        if (offset == id.bytes()) {
-            return Bytes.EMPTY;
-        }
-        Operate request =
-                new Operate(1, Task.SNAPSHOT_PART, 0, id.slot(), id.bytes(), id.checksum(), offset, PART_BYTES);
-        long begun = System.nanoTime();
-        long responded = begun;
-        while (true) {
-            try {
-                Operated response = Waits.await(requests.send(member, request));
-                responded = System.nanoTime();
-                if (response.status() == Status.OK) {
-                    return response.body();
-                } else if (response.status() != Status.OVERLOADED
-                        || responded - begun > requests.snapshotTimeout().toNanos()) {
-                    throw copyAborted(id, offset, MemberRequests.reason(response));
-                }
-                Waits.pause(PAUSE_MILLIS);
-            } catch (PaxosException.Unavailable e) {
-                if (System.nanoTime() - responded >= requests.timeout().toNanos()) {
-                    throw copyAborted(id, offset, Waits.reason(member, e));
-                }
-                Waits.pause(MemberRequests.RETRY_MILLIS);
-            }
-        }
+    static Operate partRequest(Operated id, long offset) {
+        return new Operate(1, Task.SNAPSHOT_PART, 0, id.slot(), id.bytes(), id.checksum(), offset, PART_BYTES);
     }
 
-    private CopyAborted copyAborted(Operated id, long offset, String why) {
-        return new CopyAborted(
-                member + ": the copy was interrupted after " + offset + " of " + id.bytes() + " bytes: " + why, null);
+    /** Receives the parts of a snapshot. The last part is passed only if the whole snapshot matches its checksum. */
+    interface PartVisitor {
+        void accept(Bytes part, boolean isFirst, boolean isLast) throws IOException;
+    }
+
+    /** The snapshot with the given id on a member. */
+    record Parts(MemberRequests requests, String member, Operated id) {
+
+        /** Copies the snapshot. {@code first} is its first part, or null if that has not been read yet. */
+        void copy(@Nullable Bytes first, PartVisitor visitor) throws IOException {
+            CRC32C checksum = new CRC32C();
+            long offset = 0;
+            do {
+                Bytes part = offset == 0 && first != null ? first : read(offset);
+                checksum.update(part.array(), part.offset(), part.length());
+                long end = offset + part.length();
+                if (part.length() == 0
+                        || end > id.bytes()
+                        || (end == id.bytes() && (int) checksum.getValue() != id.checksum())) {
+                    throw new CopyAborted(member + ": the copied snapshot does not match its checksum", null);
+                }
+                visitor.accept(part, offset == 0, end == id.bytes());
+                offset = end;
+            } while (offset < id.bytes());
+        }
+
+        Bytes read(long offset) throws IOException {
+            if (offset == id.bytes()) {
+                return Bytes.EMPTY;
+            }
+            Operate request = partRequest(id, offset);
+            long begun = System.nanoTime();
+            long responded = begun;
+            while (true) {
+                try {
+                    Operated response = Waits.await(requests.send(member, request));
+                    responded = System.nanoTime();
+                    if (response.status() == Status.OK) {
+                        return response.body();
+                    } else if (response.status() != Status.OVERLOADED
+                            || responded - begun > requests.snapshotTimeout().toNanos()) {
+                        throw copyAborted(offset, MemberRequests.reason(response));
+                    }
+                    Waits.pause(PAUSE_MILLIS);
+                } catch (PaxosException.Unavailable e) {
+                    if (System.nanoTime() - responded >= requests.timeout().toNanos()) {
+                        throw copyAborted(offset, Waits.reason(member, e));
+                    }
+                    Waits.pause(MemberRequests.RETRY_MILLIS);
+                }
+            }
+        }
+
+        private CopyAborted copyAborted(long offset, String why) {
+            return new CopyAborted(
+                    member + ": the copy was interrupted after " + offset + " of " + id.bytes() + " bytes: " + why,
+                    null);
+        }
     }
 }

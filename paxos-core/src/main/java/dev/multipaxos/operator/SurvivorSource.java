@@ -1,10 +1,12 @@
 package dev.multipaxos.operator;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.SnapshotInput;
+import dev.multipaxos.runtime.journal.LogExtent;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -19,6 +21,7 @@ import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,48 +42,81 @@ final class SurvivorSource implements RestoreSource {
     private final long last;
     private final long chosenUpTo;
     private final String refusal;
+    private final long storageId;
+    private final LogExtent extent;
+    private final long timeMillis;
 
     /**
      * Opens a data directory in the same way as a starting node does, so the directory must not be in use.
      *
      * @throws IOException if the storage cannot be read or lacks required data
      */
-    SurvivorSource(DurableStorage storage) throws IOException {
-        this.storage = storage;
+    static SurvivorSource open(DurableStorage storage) throws IOException {
+        BootstrapConfig founding = foundingOf(storage);
+        int node = storage.node();
+        long storageId = storage.open(node, Objects.requireNonNull(storage.foundingRecord()))
+                .storageId();
+        try {
+            return new SurvivorSource(storage, founding, node, founding.group(), storageId);
+        } catch (Throwable failure) {
+            storage.close();
+            throw failure;
+        }
+    }
+
+    /** Reads one group's part of the storage of a host, given the source for that host's catalog. */
+    static SurvivorSource ofPart(DurableStorage part, SurvivorSource catalog, int number) throws IOException {
+        return new SurvivorSource(part, catalog.founding, catalog.node, number, catalog.storageId);
+    }
+
+    /** {@return the bootstrap configuration of a storage that is not open} */
+    static BootstrapConfig foundingOf(DurableStorage storage) throws IOException {
         Bytes stored = storage.foundingRecord();
         if (stored == null || stored.length() == 0) {
             throw new IOException(storage + " is empty");
         }
         try {
-            this.founding = BootstrapConfigCodec.decode(stored);
+            return BootstrapConfigCodec.decode(stored);
         } catch (WireException e) {
             throw new IOException(storage + ": " + e.getMessage(), e);
         }
-        if (founding.group() == BootstrapConfig.CATALOG) {
-            throw new IOException(
-                    storage + " belongs to a PaxosHost: only the storage of a PaxosNode can be recovered");
+    }
+
+    private SurvivorSource(DurableStorage storage, BootstrapConfig founding, int node, int group, long storageId)
+            throws IOException {
+        this.storage = storage;
+        this.founding = founding;
+        this.node = node;
+        this.group = group;
+        this.storageId = storageId;
+        this.refusal = refusal(storage);
+        Votes votes = new Votes();
+        storage.replay(votes);
+        long needed = Math.max(storage.trimmedUpTo(group), votes.installed);
+        this.snapshot = newest(storage.snapshots(), needed, votes);
+        if (snapshotSlot() < needed) {
+            throw new IOException(storage + " contains the log from slot " + (needed + 1)
+                    + " but no snapshot of the earlier slots. That state is either in the state machine's"
+                    + " own store or lost. Use another member or a backup");
         }
-        this.node = storage.node();
-        this.group = founding.group();
-        storage.open(node, stored);
-        try {
-            this.refusal = refusal(storage);
-            Votes votes = new Votes();
-            storage.replay(votes);
-            long needed = Math.max(storage.trimmedUpTo(group), votes.installed);
-            this.snapshot = newest(storage.snapshots(), needed, votes);
-            if (snapshotSlot() < needed) {
-                throw new IOException(storage + " contains the log from slot " + (needed + 1)
-                        + " but no snapshot of the earlier slots. That state is either in the state machine's"
-                        + " own store or lost. Use another member or a backup");
-            }
-            this.snapshotTimeMillis = snapshot == null ? 0 : timeOf(snapshot);
-            this.last = votes.lastFrom(snapshotSlot());
-            this.chosenUpTo = Math.max(votes.chosenUpTo, snapshotSlot());
-        } catch (Throwable failure) {
-            storage.close();
-            throw failure;
-        }
+        this.snapshotTimeMillis = snapshot == null ? 0 : timeOf(snapshot);
+        this.last = votes.lastFrom(snapshotSlot());
+        this.chosenUpTo = Math.max(votes.chosenUpTo, snapshotSlot());
+        this.extent = new LogExtent(last, chosenUpTo, Math.max(chosenUpTo, votes.top), votes.lastVote, votes.damaged);
+        this.timeMillis = Math.max(snapshotTimeMillis, last >= votes.top ? votes.stampMillis : 0);
+    }
+
+    long storageId() {
+        return storageId;
+    }
+
+    LogExtent extent() {
+        return extent;
+    }
+
+    /** {@return a time up to which this replica has the log} */
+    long timeMillis() {
+        return timeMillis;
     }
 
     /**
@@ -101,7 +137,7 @@ final class SurvivorSource implements RestoreSource {
         String why = Requirement.decode(storage.required()).refusal();
         return why.isEmpty()
                 ? ""
-                : storage + " was rejected while its cluster was running while its cluster was running, so"
+                : storage + " was rejected while its cluster was running, so"
                         + " another member or a backup may be a better source: " + why;
     }
 
@@ -113,6 +149,10 @@ final class SurvivorSource implements RestoreSource {
         // A snapshot from another member replaced the slots up to this one, so the journal does not show which values
         // were chosen in them.
         private long installed;
+        private long top;
+        private long stampMillis;
+        private Ballot lastVote = Ballot.ZERO;
+        private int damaged;
 
         @Override
         public void record(int of, int kind, long slotFrom, long slotTo, Bytes body) throws WireException {
@@ -120,8 +160,11 @@ final class SurvivorSource implements RestoreSource {
                 return;
             }
             Record record = RecordCodec.decode(kind, body);
-            if (record instanceof Record.Accepted || record instanceof Record.Chosen) {
-                slots = slots.with(slotTo, slotTo);
+            if (record instanceof Record.Accepted vote) {
+                lastVote = lastVote.max(vote.ballot());
+                note(vote.slot(), vote.value());
+            } else if (record instanceof Record.Chosen choice) {
+                note(choice.slot(), choice.value());
             } else if (record instanceof Record.ChosenUpTo prefix) {
                 chosenUpTo = Math.max(chosenUpTo, prefix.slot());
             } else if (record instanceof Record.Installed other) {
@@ -129,9 +172,16 @@ final class SurvivorSource implements RestoreSource {
             }
         }
 
+        private void note(long slot, Value value) {
+            slots = slots.with(slot, slot);
+            top = Math.max(top, slot);
+            stampMillis = value instanceof Value.Batch batch ? Math.max(stampMillis, batch.stampMillis()) : stampMillis;
+        }
+
         @Override
         public void damaged(int of, long slotFrom, long slotTo, long promisedRound, int promisedNode) {
             if (of == group && slotTo > 0) {
+                damaged++;
                 // The lost records may include the last vote in these slots.
                 lost = lost.with(Math.max(1, slotFrom), slotTo);
             }

@@ -3,6 +3,7 @@ package dev.multipaxos.tools;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.BackupResult;
 import dev.multipaxos.storage.StorageKeys;
+import dev.multipaxos.wire.PeerText;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -28,7 +29,8 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Example: paxos backup --at db1:7001,db2:7001 --to /backup/monday.paxos",
-            "         paxos backup --at db1:7001,db2:7001 --to /backup/db --follow"
+            "         paxos backup --at db1:7001,db2:7001 --to /backup/db --follow",
+            "         paxos backup --at h1:7101,h2:7101 --group alice --to /backup/alice.paxos"
         })
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the options
 final class BackupCommand implements Callable<Integer> {
@@ -82,6 +84,11 @@ final class BackupCommand implements Callable<Integer> {
                     + " member; acknowledged commands may be missing")
     private boolean allowStale;
 
+    @Option(
+            names = "--consistent",
+            description = "for hosts: pause all groups briefly, so that the backup has the state of one moment")
+    private boolean consistent;
+
     /** Instantiated by picocli. */
     BackupCommand() {}
 
@@ -94,9 +101,11 @@ final class BackupCommand implements Callable<Integer> {
         } else if (to.equals(STREAM)) {
             // System.out would not report a write error, such as a full disk.
             try (OutputStream out = new FileOutputStream(FileDescriptor.out)) {
-                BackupResult result = cluster.operate(operator -> operator.backUp(cluster.addresses(), out, options));
+                BackupResult result =
+                        cluster.onTarget(target -> target.operator().backUp(cluster.addresses(), out, options));
                 warn(result);
-                output.progress("slot " + result.slot() + ", from " + result.member());
+                output.progress(
+                        isOfHosts(result) ? content(result) : "slot " + result.slot() + ", from " + result.member());
             }
         } else {
             Path file = path();
@@ -130,7 +139,7 @@ final class BackupCommand implements Callable<Integer> {
             }
         }));
         try {
-            return cluster.operate(operator -> operator.backUp(cluster.addresses(), file, options));
+            return cluster.onTarget(target -> target.operator().backUp(cluster.addresses(), file, options));
         } catch (IOException e) {
             throw new CommandFailed(CommandFailed.FAILED, file + " was not written: " + CommandFailed.text(e));
         } finally {
@@ -139,7 +148,8 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     private BackupOptions options() {
-        BackupOptions options = BackupOptions.defaults().withStaleAllowed(allowStale);
+        BackupOptions options =
+                BackupOptions.defaults().withStaleAllowed(allowStale).withConsistentGroups(consistent);
         return keys == null
                 ? options
                 : options.withKeys(new FileBackupKeys(
@@ -154,8 +164,8 @@ final class BackupCommand implements Callable<Integer> {
         FollowReporter reporter = new FollowReporter(
                 output, Setting.ofOption("--report-every", reportEvery).duration());
         try {
-            cluster.operate(operator -> {
-                operator.follow(path(), cluster.addresses(), interval, options, reporter);
+            cluster.onTarget(target -> {
+                target.operator().follow(path(), cluster.addresses(), interval, options, reporter);
                 return 0;
             });
         } catch (IOException e) {
@@ -172,7 +182,23 @@ final class BackupCommand implements Callable<Integer> {
         if (result.isStale()) {
             output.progress(
                     "WARNING: the backup is stale: no quorum confirmed it, so it may lack acknowledged commands");
+            result.staleGroups()
+                    .forEach(name -> output.progress("  no quorum confirmed group " + PeerText.quoted(name)));
         }
+    }
+
+    /** A backup of nodes always has a slot, and a backup of hosts has slots only if it has groups. */
+    private static boolean isOfHosts(BackupResult result) {
+        return !result.groups().isEmpty() || result.slot() == 0;
+    }
+
+    private static String content(BackupResult result) {
+        if (!isOfHosts(result)) {
+            return "the state up to slot " + result.slot();
+        } else if (result.groups().size() == 1) {
+            return "group " + PeerText.quoted(result.groups().get(0)) + " up to slot " + result.slot();
+        }
+        return result.groups().size() + " groups" + (result.isConsistent() ? ", all at one moment" : "");
     }
 
     private void printResult(Path file, BackupResult result) throws IOException {
@@ -186,12 +212,17 @@ final class BackupCommand implements Callable<Integer> {
                 json.writeStringField("member", result.member());
                 json.writeBooleanField("stale", result.isStale());
                 json.writeStringField("key", result.keyId());
+                if (isOfHosts(result)) {
+                    json.writeNumberField("groups", result.groups().size());
+                    Output.writeTexts(json, "staleGroups", result.staleGroups());
+                    json.writeBooleanField("consistent", result.isConsistent());
+                }
                 json.writeEndObject();
             });
         } else {
-            output.line(
-                    file + ": the state up to slot " + result.slot() + ", " + bytes + " bytes, from " + result.member()
-                            + (result.keyId().isEmpty() ? "" : ", encrypted with key '" + result.keyId() + "'"));
+            output.line(file + ": " + content(result) + ", " + bytes + " bytes"
+                    + (isOfHosts(result) ? "" : ", from " + result.member())
+                    + (result.keyId().isEmpty() ? "" : ", encrypted with key '" + result.keyId() + "'"));
         }
     }
 }

@@ -78,6 +78,38 @@ final class NewMember {
             description = "if slots are missing or damaged, restore the slots that precede them instead of failing")
     private boolean allowIncomplete;
 
+    @Option(names = "--as", paramLabel = "NAME", description = "with --group: the group's name in the new cluster")
+    private @Nullable String newName;
+
+    @Option(
+            names = "--allow-inconsistent",
+            description = "for hosts: restore the groups of paxos-ranges even if they are from different moments, which"
+                    + " can break transactions")
+    private boolean allowInconsistent;
+
+    /** Applies the options that do not concern the new member. {@code group} is the value of {@code --group}. */
+    void configure(Restoration restoration, @Nullable String group) throws IOException {
+        if (withoutSessions) {
+            restoration.withoutSessions();
+        }
+        if (allowIncomplete) {
+            restoration.allowIncomplete();
+        }
+        if (allowInconsistent) {
+            restoration.allowInconsistent();
+        }
+        if (group == null && newName != null) {
+            throw new CommandFailed(CommandFailed.USAGE, "--as renames one group: specify it with --group");
+        } else if (group != null) {
+            try {
+                restoration.onlyGroup(group, newName == null ? group : newName);
+            } catch (IllegalArgumentException e) {
+                throw new CommandFailed(
+                        CommandFailed.USAGE, (newName == null ? "--group: " : "--as: ") + e.getMessage());
+            }
+        }
+    }
+
     /**
      * {@return whether the user wants to create a member} The result is true if any of {@code --to}, {@code --node} and
      * {@code --members} was given. A user that forgets {@code --to} therefore gets an error, instead of output that
@@ -123,12 +155,6 @@ final class NewMember {
         if (alpha != null) {
             restoration.withAlpha(alpha);
         }
-        if (withoutSessions) {
-            restoration.withoutSessions();
-        }
-        if (allowIncomplete) {
-            restoration.allowIncomplete();
-        }
         Membership membership;
         try {
             membership = QuorumLayout.apply(
@@ -150,12 +176,15 @@ final class NewMember {
                 json.writeStringField("founding", name);
                 json.writeStringField("membership", QuorumLayout.expression(membership));
                 json.writeBooleanField("complete", restoration.shortfall().isEmpty());
+                RestoredGroups.write(json, restoration);
                 json.writeEndObject();
             });
             return;
         }
-        output.line(directory + ": node " + node + " of a new cluster, restored up to slot " + restoration.slot() + ", "
-                + restoration.time());
+        output.line(
+                directory + (restoration.isOfHosts() ? ": host " : ": node ") + node + " of a new cluster, restored "
+                        + (restoration.isOfHosts() ? "with " : "") + RestoredGroups.extent(restoration));
+        RestoredGroups.printConsistency(restoration, output);
         output.line("The new cluster has " + QuorumLayout.describe(membership));
         if (founding == null && membership.members().size() > 1) {
             output.line("Create the other members in the same way, each with its own --node, and with" + " --founding "

@@ -1,12 +1,19 @@
 package dev.multipaxos.tools;
 
 import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.operator.RestoredGroup;
+import dev.multipaxos.storage.FileStorage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code paxos recover}. */
@@ -16,7 +23,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Recovers a cluster that has permanently lost a majority of its members. Shows the contents of"
                     + " the surviving members' directories. With --to, creates a member of a new cluster from the"
-                    + " best directory.",
+                    + " best directory. For hosts, each group is taken from its best surviving replica.",
             "Data that existed only on the lost members cannot be recovered. If you can bring back a majority, do that"
                     + " instead, because it loses no data."
         },
@@ -27,6 +34,10 @@ import picocli.CommandLine.Parameters;
         })
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the options
 final class RecoverCommand implements Callable<Integer> {
+
+    private static final String KEEP =
+            "Keep the old directories until you have checked the new cluster. Nodes started on"
+                    + " them cannot join the new cluster";
 
     @Mixin
     private NewMember member;
@@ -39,6 +50,9 @@ final class RecoverCommand implements Callable<Integer> {
             arity = "1..*",
             description = "the directories of the surviving members, whose nodes must be stopped")
     private List<String> directories;
+
+    @Option(names = "--group", paramLabel = "NAME", description = "for hosts: recover only this group")
+    private @Nullable String group;
 
     /** Instantiated by picocli. */
     RecoverCommand() {}
@@ -59,19 +73,72 @@ final class RecoverCommand implements Callable<Integer> {
             }
             best = survivingReplica.isBetterThan(best) ? survivingReplica : best;
         }
-        if (member.isWanted()) {
+        if (best.isHost()) {
+            return recoverHosts(survivors);
+        } else if (member.isWanted()) {
             try (Restoration restoration = Restoration.ofSurvivor(member.storage(best.directory()))) {
+                member.configure(restoration, group);
                 output.progress("recovering from the data of node " + best.node() + " in " + best.directory());
-                member.make(
-                        restoration,
-                        "Keep the old directories until you have checked the new cluster. Nodes started on"
-                                + " them cannot join the new cluster",
-                        output);
+                member.make(restoration, KEEP, output);
             }
         } else {
             printSurvivors(survivors, best);
         }
         return 0;
+    }
+
+    private int recoverHosts(List<SurvivingReplica> survivors) throws IOException {
+        List<FileStorage> storages =
+                survivors.stream().map(host -> member.storage(host.directory())).toList();
+        try (Restoration restoration = Restoration.ofSurvivingHosts(storages)) {
+            member.configure(restoration, group);
+            if (member.isWanted()) {
+                member.make(restoration, KEEP, output);
+                return 0;
+            }
+            printGroups(survivors, restoration);
+            return restoration.shortfall().isEmpty()
+                            && restoration.inconsistency().isEmpty()
+                    ? 0
+                    : CommandFailed.FAILED;
+        }
+    }
+
+    private void printGroups(List<SurvivingReplica> survivors, Restoration restoration) throws IOException {
+        if (output.isJson()) {
+            output.json(json -> {
+                json.writeStartObject();
+                json.writeBooleanField("complete", restoration.shortfall().isEmpty());
+                json.writeStringField("shortfall", restoration.shortfall());
+                Output.writeTexts(json, "warnings", restoration.warnings());
+                RestoredGroups.write(json, restoration);
+                json.writeEndObject();
+            });
+            return;
+        }
+        survivors.forEach(host -> output.line(host.directory() + ": host " + host.node()
+                + (host.damaged() == 0 ? "" : ", DAMAGED in " + host.damaged() + " places: see 'paxos verify'")));
+        RestoredGroups.printProblems(restoration, output);
+        Map<RestoredGroup.State, Long> counts = restoration.groups().stream()
+                .collect(Collectors.groupingBy(RestoredGroup::state, TreeMap::new, Collectors.counting()));
+        output.line("Groups: "
+                + (counts.isEmpty()
+                        ? "none"
+                        : counts.entrySet().stream()
+                                .map(count -> count.getValue() + " " + count.getKey())
+                                .collect(Collectors.joining(", "))));
+        // The last warning repeats the unconfirmed groups, which are listed above.
+        restoration.warnings().stream()
+                .limit(restoration.warnings().size() - (counts.containsKey(RestoredGroup.State.UNCONFIRMED) ? 1 : 0))
+                .forEach(warning -> output.line("WARNING: " + warning));
+        if (!restoration.shortfall().isEmpty()) {
+            output.line("INCOMPLETE: " + restoration.shortfall() + "\nTo recover the rest, add --allow-incomplete");
+        }
+        if (!restoration.inconsistency().isEmpty()) {
+            output.line(
+                    "INCONSISTENT: " + restoration.inconsistency() + ". To recover anyway, add --allow-inconsistent");
+        }
+        output.line("To recover, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each host of a new cluster");
     }
 
     private void printSurvivors(List<SurvivingReplica> survivors, SurvivingReplica best) throws IOException {

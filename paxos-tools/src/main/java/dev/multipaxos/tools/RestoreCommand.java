@@ -16,8 +16,10 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code paxos restore}. */
 @Command(
@@ -30,7 +32,8 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "",
-            "Example: paxos restore /backup/monday.paxos --to /var/lib/paxos --node 1 --members 1=new1:7001,2=new2:7001,3=new3:7001"
+            "Example: paxos restore /backup/monday.paxos --to /var/lib/paxos --node 1 --members 1=new1:7001,2=new2:7001,3=new3:7001",
+            "         paxos restore /backup/monday.paxos --group alice --as alice-copy --live --at h1:7101"
         })
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the options
 final class RestoreCommand implements Callable<Integer> {
@@ -41,10 +44,24 @@ final class RestoreCommand implements Callable<Integer> {
     @Mixin
     private Output output;
 
+    @Mixin
+    private Connection connection;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--live",
+            description = "for hosts: create one group in the running cluster at --at, instead of a new cluster")
+    private boolean live;
+
     @Parameters(paramLabel = "BACKUP", description = "a backup file, or a directory written by 'paxos backup --follow'")
     private String backup;
 
-    @Option(names = "--slot", paramLabel = "N", description = "the last slot to restore")
+    @Option(
+            names = "--slot",
+            paramLabel = "N",
+            description = "the last slot to restore; for hosts, a slot of one group")
     private @Nullable Long slot;
 
     @Option(
@@ -67,14 +84,50 @@ final class RestoreCommand implements Callable<Integer> {
             throw new CommandFailed(CommandFailed.USAGE, place + " does not exist");
         } else if (slot != null && time != null) {
             throw new CommandFailed(CommandFailed.USAGE, "specify --slot or --time, not both");
+        } else if (live && member.isWanted()) {
+            throw new CommandFailed(
+                    CommandFailed.USAGE, "--live restores into a running cluster: omit --to, --node and --members");
+        } else if (!live && spec.findOption("--at").getValue() != null) {
+            throw new CommandFailed(
+                    CommandFailed.USAGE, "--at: add --live to restore a group into that running cluster");
         }
         try (Restoration restoration = open(place)) {
-            if (member.isWanted()) {
+            // Only the command line may select a group. The environment and the settings file describe a running
+            // cluster.
+            member.configure(restoration, spec.findOption("--group").getValue());
+            if (live) {
+                restoreLive(restoration);
+                return 0;
+            } else if (member.isWanted()) {
                 member.make(restoration, "The old cluster, if it is still running, continues independently", output);
                 return 0;
             }
             printSummary(place, restoration);
-            return restoration.shortfall().isEmpty() ? 0 : CommandFailed.FAILED;
+            return restoration.shortfall().isEmpty()
+                            && restoration.inconsistency().isEmpty()
+                    ? 0
+                    : CommandFailed.FAILED;
+        }
+    }
+
+    private void restoreLive(Restoration restoration) throws IOException {
+        Cluster cluster = connection.cluster();
+        cluster.operate(operator -> {
+            restoration.restoreInto(operator, cluster.addresses());
+            return 0;
+        });
+        if (!restoration.trouble().isEmpty()) {
+            output.progress("WARNING: " + restoration.trouble());
+        }
+        if (output.isJson()) {
+            output.json(json -> {
+                json.writeStartObject();
+                json.writeBooleanField("complete", restoration.shortfall().isEmpty());
+                RestoredGroups.write(json, restoration);
+                json.writeEndObject();
+            });
+        } else {
+            output.line("restored " + RestoredGroups.extent(restoration) + ", into the running cluster");
         }
     }
 
@@ -91,15 +144,21 @@ final class RestoreCommand implements Callable<Integer> {
                 json.writeBooleanField("complete", restoration.shortfall().isEmpty());
                 json.writeStringField("shortfall", restoration.shortfall());
                 Output.writeTexts(json, "warnings", restoration.warnings());
+                RestoredGroups.write(json, restoration);
                 json.writeEndObject();
             });
         } else {
-            output.line(place + ": cluster " + cluster + " up to slot " + restoration.slot() + ", " + restoration.time()
-                    + ", " + layout);
+            output.line(place + ": cluster " + cluster + (restoration.isOfHosts() ? " of hosts, " : " ")
+                    + RestoredGroups.extent(restoration) + ", " + layout);
             restoration.warnings().forEach(warning -> output.line("WARNING: " + warning));
             if (!restoration.shortfall().isEmpty()) {
                 output.line(
                         "INCOMPLETE: " + restoration.shortfall() + ". To restore it anyway, add --allow-incomplete");
+            }
+            RestoredGroups.printConsistency(restoration, output);
+            if (!restoration.inconsistency().isEmpty()) {
+                output.line("INCONSISTENT: " + restoration.inconsistency()
+                        + ". To restore it anyway, add --allow-inconsistent");
             }
             output.line("To restore this backup, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each"
                     + " member of a new cluster");

@@ -5,6 +5,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.journal.LogExtent;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
 import dev.multipaxos.storage.disk.FileSystemDisk;
@@ -67,11 +68,6 @@ final class SurvivingReplica implements DirectoryVisitor {
         } catch (WireException e) {
             damaged++;
         }
-        if (founding != null && founding.group() == BootstrapConfig.CATALOG) {
-            throw new CommandFailed(
-                    CommandFailed.USAGE,
-                    directory + " belongs to a PaxosHost: only the directory of a PaxosNode can be recovered");
-        }
     }
 
     @Override
@@ -127,6 +123,10 @@ final class SurvivingReplica implements DirectoryVisitor {
         return directory;
     }
 
+    boolean isHost() {
+        return founding != null && founding.group() == BootstrapConfig.CATALOG;
+    }
+
     int node() {
         return node;
     }
@@ -168,25 +168,12 @@ final class SurvivingReplica implements DirectoryVisitor {
         return damaged;
     }
 
-    /**
-     * {@return whether this member is the better source for recovery} If either member has lost slots to corruption,
-     * the one that can restore more slots is better. Otherwise a member is better if its chosen prefix covers all slots
-     * that the other has seen. If that is true of neither, the member that voted at the higher ballot is better,
-     * because the leader of that ballot has re-proposed every value that may have been chosen earlier.
-     */
+    /** {@return whether this member is the better source for recovery} */
     boolean isBetterThan(SurvivingReplica other) {
-        long restorable = restorableUpTo();
-        long othersRestorable = other.restorableUpTo();
-        if (restorable != othersRestorable && (restorable < end() || othersRestorable < other.end())) {
-            return restorable > othersRestorable;
-        } else if (damaged != other.damaged && end() == other.end() && lastVote.equals(other.lastVote)) {
-            return damaged < other.damaged;
-        } else if (chosenUpTo >= other.end()) {
-            return end() > other.end() || chosenUpTo > other.chosenUpTo;
-        } else if (other.chosenUpTo >= end()) {
-            return false;
-        }
-        int byBallot = lastVote.compareTo(other.lastVote);
-        return byBallot != 0 ? byBallot > 0 : end() > other.end();
+        return extent().isBetterThan(other.extent());
+    }
+
+    private LogExtent extent() {
+        return new LogExtent(restorableUpTo(), chosenUpTo, end(), lastVote, damaged);
     }
 }

@@ -2,10 +2,8 @@ package dev.multipaxos.tools;
 
 import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.wire.BootstrapConfig;
@@ -64,12 +62,10 @@ class HostDirectoryTest {
     }
 
     @Test
-    void recover_rejects_the_directory_of_a_host() {
+    void recover_reports_a_host_that_has_no_catalog() {
         CommandOutput result = paxos("recover", directory.toString());
 
-        assertThat(result.code()).isEqualTo(CommandFailed.USAGE);
-        assertThat(result.err()).contains(directory + " belongs to a PaxosHost");
-        assertThatThrownBy(() -> Restoration.ofSurvivor(FileStorage.at(directory)))
-                .hasMessageContaining("belongs to a PaxosHost");
+        assertThat(result.code()).isEqualTo(CommandFailed.FAILED);
+        assertThat(result.out()).contains("no surviving host has a catalog");
     }
 }

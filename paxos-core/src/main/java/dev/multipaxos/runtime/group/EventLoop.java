@@ -243,7 +243,7 @@ public final class EventLoop {
         parts.proposals().submit(leadership, nowNanos);
         parts.forwarder().flush(leadership.leader(), nowNanos);
         parts.reads().ask(driver, mayAskMembers, nowNanos);
-        if (admissionControl.isBehind()) {
+        if (admissionControl.holdsProposals(nowNanos)) {
             parts.batcher().blocked(nowNanos);
             return false;
         }

@@ -119,6 +119,11 @@ final class GroupEnvironment implements Environment {
     }
 
     @Override
+    public boolean isPaused(long nowNanos) {
+        return loop.pause().isOn(nowNanos);
+    }
+
+    @Override
     public int port() {
         return loop.parts().catalogRuntime().port();
     }

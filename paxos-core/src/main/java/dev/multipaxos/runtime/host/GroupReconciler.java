@@ -47,6 +47,7 @@ final class GroupReconciler {
     private final Map<HostedGroup<?, ?, ?>, Long> arriving = new LinkedHashMap<>(); // Values are start times.
     // The groups whose deletion from this host has been, or will be, reported to the catalog.
     private final Set<Integer> ending = new HashSet<>();
+    private final Set<HostedGroup<?, ?, ?>> unseeded = new HashSet<>(); // The groups that are ready for an upload.
     private boolean isCurrent;
 
     GroupReconciler(HostLoop loop, HostParts host) {
@@ -78,7 +79,12 @@ final class GroupReconciler {
             follow(id);
         }
         while (isCurrent && !unfounded.isEmpty()) {
-            open(unfounded.remove());
+            HostedGroup<?, ?, ?> next = unfounded.remove();
+            if (!next.isStopped() && lacksSeed(next)) {
+                unseeded.add(next);
+            } else {
+                open(next);
+            }
         }
         if (isCurrent && !awaited.isEmpty()) {
             letArrive();
@@ -142,10 +148,31 @@ final class GroupReconciler {
         // A restored directory has placements before its host has announced itself. They wait for the announcement,
         // which binds the host id to this directory; otherwise a host could vote, be restored again, and vote without
         // its promises.
-        if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null) {
+        if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null && !lacksSeed(group)) {
             group.open();
         } else {
             (own.moves() == 0 ? unfounded : awaited).add(group);
+        }
+    }
+
+    /** {@return whether a replica must not open, because an operator has yet to upload the data that it starts with} */
+    boolean lacksSeed(HostedGroup<?, ?, ?> group) {
+        long slot = group.entry().seed().slot();
+        int number = group.own().number();
+        return slot > 0
+                && group.own().moves() == 0
+                && !(host.journal().has(number) && host.journal().part(number).isSeeded(slot));
+    }
+
+    /** {@return whether a replica lacks its seed, and an up-to-date catalog lists the replica} */
+    boolean awaitsSeed(HostedGroup<?, ?, ?> group) {
+        return unseeded.contains(group);
+    }
+
+    /** Opens a replica whose upload is complete. */
+    void onSeeded(HostedGroup<?, ?, ?> group) {
+        if (unseeded.remove(group)) {
+            open(group);
         }
     }
 
@@ -170,6 +197,7 @@ final class GroupReconciler {
     private void delete(HostedGroup<?, ?, ?> group) {
         byId.remove(group.entry().id());
         arriving.remove(group);
+        unseeded.remove(group);
         group.stop(null);
 
         String name = group.entry().name();

@@ -122,6 +122,19 @@ public final class HostCalls {
                         .count());
     }
 
+    /** Creates a group that an operator restores. */
+    CompletableFuture<Integer> createSeeded(CatalogCommand.Create wanted) {
+        return admitAndRun(() -> askUpgraded(
+                "a restore into a running cluster",
+                () -> new CatalogCommand.Create(
+                        wanted.type(),
+                        wanted.name(),
+                        wanted.replicas(),
+                        reachableHosts(),
+                        wanted.isDefault(),
+                        wanted.seed())));
+    }
+
     /** Implements {@link dev.multipaxos.PaxosHost#remove}. */
     public CompletableFuture<Integer> remove(String name, boolean force) {
         return admitAndRun(() -> ask(() -> new CatalogCommand.Remove(name, force))

@@ -4,6 +4,7 @@ import dev.multipaxos.HostStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.ReplacedJar;
+import dev.multipaxos.runtime.host.backup.ProposalPause;
 import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.runtime.host.monitor.HostMonitor;
 import dev.multipaxos.runtime.loop.Job;
@@ -62,6 +63,7 @@ final class HostLoop implements Job, HostMonitor.Source {
     private final SlotPaths slotPaths;
     private final ProposalWindow window;
     private final HostMonitor monitor;
+    private final ProposalPause pause = new ProposalPause();
     private final ConditionWaiters conditionWaiters = new ConditionWaiters();
 
     private final long tickNanos;
@@ -363,6 +365,10 @@ final class HostLoop implements Job, HostMonitor.Source {
 
     Clients clients() {
         return clients;
+    }
+
+    ProposalPause pause() {
+        return pause;
     }
 
     ConditionWaiters conditionWaiters() {

@@ -4,14 +4,24 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.calls.StatusText;
+import dev.multipaxos.runtime.host.backup.PositionReport;
+import dev.multipaxos.runtime.host.catalog.GroupFounding;
+import dev.multipaxos.runtime.host.journal.SeedUploads;
+import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.BackupEntry;
+import dev.multipaxos.wire.catalog.CatalogCodec;
+import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import dev.multipaxos.wire.catalog.SeedPart;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Describe;
@@ -54,6 +64,7 @@ final class OperatorRequests {
     private final HostParts host;
     private final HostCalls calls;
     private final Map<Ticket, CompletableFuture<?>> changes = new HashMap<>();
+    private final SeedUploads uploads;
     private int lastTicket;
     private final GroupReconciler groups;
     private final Clients clients;
@@ -62,6 +73,7 @@ final class OperatorRequests {
     OperatorRequests(HostLoop loop, GroupReconciler groups, Clients clients, AuthorizerCalls authorizer) {
         this.loop = loop;
         this.host = loop.parts();
+        this.uploads = new SeedUploads(host.journal());
         this.calls = new HostCalls(loop);
         // Tickets differ between runs of the host, so that an operator never gets the outcome of another change.
         this.lastTicket = new SplittableRandom(host.catalogNode().identity().bootCount()).nextInt(1 << 30);
@@ -285,6 +297,83 @@ final class OperatorRequests {
             case SPREAD -> change.accept(forAll, calls::spread);
             case RETIRE -> change.accept(forAll, () -> calls.retire(request.host()));
             case POLL -> clients.send(connection, poll(id, caller, request.number()));
+            case POSITIONS ->
+                ifPermitted(connection, caller, id, () -> refusalForAllGroups(caller, Action.OPERATE), () -> {
+                    host.journal().expectBackup();
+                    clients.send(
+                            connection,
+                            PositionReport.page(
+                                    request,
+                                    host.catalog(),
+                                    this::replica,
+                                    host.limits().frameBytes()));
+                });
+            case PAUSE ->
+                ifPermitted(connection, caller, id, () -> refusalForAllGroups(caller, Action.OPERATE), () -> {
+                    loop.pause().request(request.number(), loop.nowNanos());
+                    clients.send(connection, new Operated(id, Status.OK, ""));
+                });
+            case CREATE_SEEDED -> {
+                CatalogCommand.Create create = seededCreate(request);
+                change.accept(forGroup, () -> calls.createSeeded(create));
+            }
+            case SEED -> {
+                SeedPart part = SeedPart.decode(request.body());
+                ifPermitted(connection, caller, id, forGroup, () -> seed(connection, request, part));
+            }
+        }
+    }
+
+    private @Nullable Replica replica(int id) {
+        if (id == BootstrapConfig.CATALOG) {
+            return host.catalogNode().replica();
+        }
+        HostedGroup<?, ?, ?> group = groups.get(id);
+        var open = group == null ? null : group.running();
+        return open == null ? null : open.node().replica();
+    }
+
+    /** The name in the command must be the name for which the caller is authorized. */
+    private static CatalogCommand.Create seededCreate(HostRequest request) throws WireException {
+        int nameBytes = Bytes.utf8(request.group()).length();
+        if (CatalogCodec.decodeCommand(request.body()) instanceof CatalogCommand.Create create
+                && create.name().equals(request.group())
+                && nameBytes > 0
+                && nameBytes <= GroupType.NAME_BYTES_MAX
+                && !create.seed().equals(GroupEntry.Seed.NONE)) {
+            return create;
+        }
+        throw new WireException("a request to restore a group has no valid command for that group", null);
+    }
+
+    /** Stores a part of a restored group's data, and opens the replica after the last part. */
+    private void seed(long connection, HostRequest request, SeedPart part) {
+        long id = request.id();
+        HostedGroup<?, ?, ?> group = groups.get(request.number());
+        if (group == null
+                || !group.entry().name().equals(request.group())
+                || group.entry().seed().digest() != part.digest()) {
+            clients.send(
+                    connection,
+                    new Operated(id, Status.OVERLOADED, "the host has no replica that waits for this data"));
+        } else if (!groups.awaitsSeed(group)) {
+            Status status = groups.lacksSeed(group) ? Status.OVERLOADED : Status.ALREADY_ACKNOWLEDGED;
+            clients.send(connection, new Operated(id, status, "the host has not caught up with the catalog"));
+        } else {
+            NodeIdentity hosts = host.catalogNode().identity();
+            uploads.add(
+                    host.journal().part(group.own().number()),
+                    GroupFounding.of(group.entry(), hosts.founding(), hosts.cluster()),
+                    group.entry().seed().slot(),
+                    part,
+                    failure -> host.mailbox().add(ignored -> {
+                        if (failure.isEmpty() && part.entry() instanceof BackupEntry.End) {
+                            groups.onSeeded(group);
+                        }
+                        clients.send(
+                                connection,
+                                new Operated(id, failure.isEmpty() ? Status.OK : Status.QUERY_FAILED, failure));
+                    }));
         }
     }
 

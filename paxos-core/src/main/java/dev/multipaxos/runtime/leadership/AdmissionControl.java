@@ -83,6 +83,11 @@ public final class AdmissionControl {
                 || parts.environment().isBehind(parts.apply().backlogBytes());
     }
 
+    /** {@return whether this node must not propose values now} */
+    public boolean holdsProposals(long nowNanos) {
+        return isBehind() || parts.environment().isPaused(nowNanos);
+    }
+
     /** {@return whether the disk is too full for more commands} */
     public boolean isDiskFull() {
         return room.isShort();

@@ -64,6 +64,9 @@ public final class CatalogCodec {
                     .setReplicas(create.replicas())
                     .addAllHeard(create.heard())
                     .setIsDefault(create.isDefault());
+            if (!create.seed().equals(GroupEntry.Seed.NONE)) {
+                proto.getCreateBuilder().setSeed(toProto(create.seed()));
+            }
         } else if (command instanceof Remove remove) {
             proto.getRemoveBuilder().setName(remove.name()).setForce(remove.force());
         } else if (command instanceof Ended ended) {
@@ -243,6 +246,9 @@ public final class CatalogCodec {
                     .addAllFormerHosts(group.change().formerHosts())
                     .setFormerReplicas(group.change().formerReplicas())
                     .setSmallest(group.change().smallest());
+            if (!group.seed().equals(GroupEntry.Seed.NONE)) {
+                proto.setSeed(toProto(group.seed()));
+            }
         }
         return proto.build();
     }
@@ -253,7 +259,19 @@ public final class CatalogCodec {
                 create.getName(),
                 replicas(create),
                 create.getHeardList(),
-                create.getIsDefault());
+                create.getIsDefault(),
+                fromProto(create.getSeed()));
+    }
+
+    private static HostProto.Seed toProto(GroupEntry.Seed seed) {
+        return HostProto.Seed.newBuilder()
+                .setSlot(seed.slot())
+                .setDigest(seed.digest())
+                .build();
+    }
+
+    private static GroupEntry.Seed fromProto(HostProto.Seed seed) {
+        return seed.getDigest() == 0 ? GroupEntry.Seed.NONE : new GroupEntry.Seed(seed.getSlot(), seed.getDigest());
     }
 
     private static int replicas(HostProto.CatalogCommand.Create command) throws WireException {
@@ -296,6 +314,7 @@ public final class CatalogCodec {
                 group.getEnding(),
                 group.getReplicas(),
                 group.getMoves(),
-                change.equals(Change.NONE) ? Change.NONE : change); // Idle groups share one instance.
+                change.equals(Change.NONE) ? Change.NONE : change, // Idle groups share one instance.
+                fromProto(group.getSeed()));
     }
 }

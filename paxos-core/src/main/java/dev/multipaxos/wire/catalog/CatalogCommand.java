@@ -19,9 +19,14 @@ public sealed interface CatalogCommand {
      *
      * @param isDefault whether the application has specified no number. {@code replicas} is then the number of hosts,
      *     up to the default number, and the group grows when hosts join. Format 1 ignores this field
+     * @param seed the data that the group starts with. A seed requires format 2
      */
-    record Create(String type, String name, int replicas, List<Integer> heard, boolean isDefault)
+    record Create(String type, String name, int replicas, List<Integer> heard, boolean isDefault, GroupEntry.Seed seed)
             implements CatalogCommand {
+
+        public Create(String type, String name, int replicas, List<Integer> heard, boolean isDefault) {
+            this(type, name, replicas, heard, isDefault, GroupEntry.Seed.NONE);
+        }
 
         public Create(String type, String name, int replicas, List<Integer> heard) {
             this(type, name, replicas, heard, false);

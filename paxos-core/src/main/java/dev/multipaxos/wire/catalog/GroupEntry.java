@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param replicas the wanted number of replicas, or {@link #UNSTATED}
  * @param moves how many changes of the group's hosts have been requested
  * @param change the change of the group's hosts that is in progress
+ * @param seed the data that the group starts with
  */
 public record GroupEntry(
         int id,
@@ -31,7 +32,20 @@ public record GroupEntry(
         boolean ending,
         int replicas,
         int moves,
-        Change change) {
+        Change change,
+        Seed seed) {
+
+    /**
+     * Identifies the data of a group that is restored into a running cluster. An initial replica of such a group does
+     * not open until an operator has uploaded that data to its host.
+     *
+     * @param slot the last slot of the data
+     * @param digest distinguishes the data from other data; 0 only in {@link #NONE}
+     */
+    public record Seed(long slot, long digest) {
+        /** The seed of a group that starts empty. */
+        public static final Seed NONE = new Seed(0, 0);
+    }
 
     /** The number of replicas of a group that was created without a number. */
     public static final int REPLICAS_DEFAULT = 3;
@@ -119,7 +133,8 @@ public record GroupEntry(
                 ending,
                 founders.size(),
                 placements.stream().mapToInt(Placement::moves).max().orElse(0),
-                impliedChange(founders.size(), placements, ending));
+                impliedChange(founders.size(), placements, ending),
+                Seed.NONE);
     }
 
     private static Change impliedChange(int size, List<Placement> placements, boolean ending) {
@@ -144,7 +159,7 @@ public record GroupEntry(
         List<Integer> founders = hosts.stream().sorted().toList();
         List<Placement> placements =
                 founders.stream().map(host -> new Placement(host, id, false)).toList();
-        return new GroupEntry(id, type, name, founders, placements, 0, false, replicas, 0, Change.NONE);
+        return new GroupEntry(id, type, name, founders, placements, 0, false, replicas, 0, Change.NONE, Seed.NONE);
     }
 
     /** {@return a copy without the information that format 1 cannot store} */
@@ -257,31 +272,36 @@ public record GroupEntry(
                         change.formerReplicas(),
                         Math.min(change.smallest(), hosts.size()))
                 : new Change(number, before, replicas, hosts.size());
-        return new GroupEntry(id, type, name, founders, all, leader, ending, replicas, moves + 1, amended);
+        return new GroupEntry(id, type, name, founders, all, leader, ending, replicas, moves + 1, amended, seed);
     }
 
     /** {@return a copy in which the change in progress is complete} */
     public GroupEntry settled() {
-        return new GroupEntry(id, type, name, founders, staying(), preferred, ending, replicas, moves, Change.NONE);
+        return new GroupEntry(
+                id, type, name, founders, staying(), preferred, ending, replicas, moves, Change.NONE, seed);
+    }
+
+    public GroupEntry seeded(Seed with) {
+        return new GroupEntry(id, type, name, founders, placements, preferred, ending, replicas, moves, change, with);
     }
 
     public GroupEntry wanting(int count) {
-        return new GroupEntry(id, type, name, founders, placements, preferred, ending, count, moves, change);
+        return new GroupEntry(id, type, name, founders, placements, preferred, ending, count, moves, change, seed);
     }
 
     public GroupEntry preferring(int host) {
-        return new GroupEntry(id, type, name, founders, placements, host, ending, replicas, moves, change);
+        return new GroupEntry(id, type, name, founders, placements, host, ending, replicas, moves, change, seed);
     }
 
     public GroupEntry asEnding() {
         Change last = ending || isMoving() ? change : new Change(0, List.of(), 0, placements.size());
-        return new GroupEntry(id, type, name, founders, placements, preferred, true, replicas, moves, last);
+        return new GroupEntry(id, type, name, founders, placements, preferred, true, replicas, moves, last, seed);
     }
 
     /** {@return a copy without the placements on a host} */
     public GroupEntry endedOn(int host) {
         List<Placement> left =
                 placements.stream().filter(one -> one.host() != host).toList();
-        return new GroupEntry(id, type, name, founders, left, preferred, ending, replicas, moves, change);
+        return new GroupEntry(id, type, name, founders, left, preferred, ending, replicas, moves, change, seed);
     }
 }

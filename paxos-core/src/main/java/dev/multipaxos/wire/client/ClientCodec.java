@@ -112,6 +112,8 @@ public final class ClientCodec {
             return answer.body();
         } else if (message instanceof ClientMessage.Routed routed) {
             return routed.frame();
+        } else if (message instanceof ClientMessage.HostRequest request) {
+            return request.body();
         } else if (message instanceof ClientMessage.Named named) {
             return named.frame();
         }
@@ -287,7 +289,7 @@ public final class ClientCodec {
                 return RoutingFields.readUnrouted(in);
             }
             case ClientHead.HOST_REQUEST_FIELD_NUMBER -> {
-                return RoutingFields.readHostRequest(in);
+                return RoutingFields.readHostRequest(in, body);
             }
             case ClientHead.OPERATE_FIELD_NUMBER -> {
                 return OperatorFields.readOperate(in);

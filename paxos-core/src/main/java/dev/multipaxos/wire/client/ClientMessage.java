@@ -426,6 +426,19 @@ public sealed interface ClientMessage {
 
     /** An admin operation of a host as a whole. */
     enum HostTask {
+        /** Return the positions of the replicas of the groups whose ids are greater than {@code number}. */
+        POSITIONS,
+        /** Propose no values in any group for {@code number} milliseconds; 0 ends the pause. */
+        PAUSE,
+        /**
+         * Create {@code group} for a restore. The body is the catalog's command. The task is polled like {@link #MOVE}.
+         */
+        CREATE_SEEDED,
+        /**
+         * Store a part of the data of the restored {@code group}, whose id is {@code number}. The status is {@code
+         * ALREADY_ACKNOWLEDGED} if the replica needs no data, and {@code OVERLOADED} if the host is not ready.
+         */
+        SEED,
         /** Return a {@link GroupPage} of the groups whose ids are greater than {@code number}. */
         LIST_GROUPS,
         /** Transfer the leadership of all groups to other hosts for {@code number} seconds; 0 ends the drain. */
@@ -452,6 +465,13 @@ public sealed interface ClientMessage {
      * @param group the name of a group, or empty
      * @param host the id of a host, or 0
      * @param number a further argument, or 0
+     * @param body further data, or empty
      */
-    record HostRequest(long id, HostTask task, String group, int host, int number) implements ClientMessage {}
+    record HostRequest(long id, HostTask task, String group, int host, int number, Bytes body)
+            implements ClientMessage {
+        /** Creates a request without a body. */
+        public HostRequest(long id, HostTask task, String group, int host, int number) {
+            this(id, task, group, host, number, Bytes.EMPTY);
+        }
+    }
 }

@@ -140,10 +140,11 @@ final class RoutingFields {
                         .setGroup(request.group())
                         .setHost(request.host())
                         .setNumber(request.number())
+                        .setBodyBytes(request.body().length())
                         .build());
     }
 
-    static ClientMessage readHostRequest(CodedInputStream in) throws IOException {
+    static ClientMessage readHostRequest(CodedInputStream in, Body body) throws IOException {
         ClientProto.HostRequest request = HeaderFields.readMessage(in, HOST_REQUEST);
         for (HostTask task : HostTask.values()) {
             if (toProto(task) == request.getTask()) {
@@ -152,7 +153,8 @@ final class RoutingFields {
                         task,
                         request.getGroup(),
                         (int) HeaderFields.notNegative("a host", request.getHost()),
-                        (int) HeaderFields.notNegative("the argument of a request", request.getNumber()));
+                        (int) HeaderFields.notNegative("the argument of a request", request.getNumber()),
+                        body.take(request.getBodyBytes()));
             }
         }
         throw HeaderFields.unknownKind("task", request.getTaskValue());
@@ -160,6 +162,10 @@ final class RoutingFields {
 
     private static ClientProto.HostTask toProto(HostTask task) {
         return switch (task) {
+            case POSITIONS -> ClientProto.HostTask.HOST_TASK_POSITIONS;
+            case CREATE_SEEDED -> ClientProto.HostTask.HOST_TASK_CREATE_SEEDED;
+            case SEED -> ClientProto.HostTask.HOST_TASK_SEED;
+            case PAUSE -> ClientProto.HostTask.HOST_TASK_PAUSE;
             case LIST_GROUPS -> ClientProto.HostTask.HOST_TASK_LIST_GROUPS;
             case DRAIN -> ClientProto.HostTask.HOST_TASK_DRAIN;
             case MOVE -> ClientProto.HostTask.HOST_TASK_MOVE;

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param isStale whether the snapshot was taken without the confirmation of a quorum
  * @param instanceId the cluster's {@link InstanceId}
  * @param encryption the encryption parameters; null if the content is not encrypted
+ * @param group the name of the only group in a backup of hosts; empty if the backup covers the whole cluster
  */
 public record BackupHeader(
         boolean isLog,
@@ -39,11 +40,13 @@ public record BackupHeader(
         List<Contact> members,
         boolean isStale,
         long instanceId,
-        @Nullable Encryption encryption) {
+        @Nullable Encryption encryption,
+        String group) {
 
-    /** The highest supported format version. Only encrypted files are written in this version. */
-    public static final int FORMAT = 2;
+    /** The highest supported format version. Only backups of hosts are written in this version. */
+    public static final int FORMAT = 3;
 
+    private static final int ENCRYPTED_FORMAT = 2;
     private static final int PLAIN_FORMAT = 1;
 
     /**
@@ -63,6 +66,21 @@ public record BackupHeader(
         members = List.copyOf(members);
     }
 
+    /** Creates the header of a file that covers a whole cluster. */
+    public BackupHeader(
+            boolean isLog,
+            BootstrapConfig founding,
+            int node,
+            long slot,
+            long logTimeMillis,
+            long writtenMillis,
+            List<Contact> members,
+            boolean isStale,
+            long instanceId,
+            @Nullable Encryption encryption) {
+        this(isLog, founding, node, slot, logTimeMillis, writtenMillis, members, isStale, instanceId, encryption, "");
+    }
+
     /** Creates the header of a file that is neither stale nor encrypted. */
     public BackupHeader(
             boolean isLog,
@@ -78,12 +96,31 @@ public record BackupHeader(
     /** {@return a copy of this header with the given encryption parameters} */
     public BackupHeader withEncryption(Encryption parameters) {
         return new BackupHeader(
-                isLog, founding, node, slot, logTimeMillis, writtenMillis, members, isStale, instanceId, parameters);
+                isLog,
+                founding,
+                node,
+                slot,
+                logTimeMillis,
+                writtenMillis,
+                members,
+                isStale,
+                instanceId,
+                parameters,
+                group);
     }
 
     /** {@return a header for one of this backup's log files, or for the file that records the backup's progress} */
     public BackupHeader forLog(long firstSlot, long millis, long clusterInstance) {
-        return new BackupHeader(true, founding, node, firstSlot, 0, millis, members, false, clusterInstance, null);
+        return new BackupHeader(
+                true, founding, node, firstSlot, 0, millis, members, false, clusterInstance, null, group);
+    }
+
+    /**
+     * {@return whether the file belongs to a backup of hosts} Such a file contains the entries of many groups, and its
+     * slots number the batches of entries.
+     */
+    public boolean isOfHosts() {
+        return founding.group() == BootstrapConfig.CATALOG;
     }
 
     /** {@return whether the two files provably come from different clusters} */
@@ -105,7 +142,8 @@ public record BackupHeader(
     public Bytes encode() {
         Bytes record = BootstrapConfigCodec.encode(founding);
         BackupHead.Builder proto = BackupHead.newBuilder()
-                .setFormat(encryption == null ? PLAIN_FORMAT : FORMAT)
+                .setFormat(isOfHosts() ? FORMAT : encryption == null ? PLAIN_FORMAT : ENCRYPTED_FORMAT)
+                .setGroup(group)
                 .setLog(isLog)
                 .setFoundingRecord(ByteString.copyFrom(record.array(), record.offset(), record.length()))
                 .setNode(node)
@@ -141,7 +179,7 @@ public record BackupHeader(
             throw HeaderFields.bad("the backup has format " + proto.getFormat()
                     + ", but this version reads formats up to " + FORMAT + "; a newer version may have written it");
         }
-        if (proto.getFormat() != PLAIN_FORMAT && proto.getKeyId().isEmpty()) {
+        if (proto.getFormat() == ENCRYPTED_FORMAT && proto.getKeyId().isEmpty()) {
             throw HeaderFields.bad("the backup is encrypted, but specifies no key");
         }
         return new BackupHeader(
@@ -154,9 +192,10 @@ public record BackupHeader(
                 RegisterCodec.contacts(proto.getMembersList()),
                 proto.getStale(),
                 proto.getInstanceId(),
-                proto.getFormat() == PLAIN_FORMAT
+                proto.getFormat() == PLAIN_FORMAT || proto.getKeyId().isEmpty()
                         ? null
                         : new Encryption(
-                                proto.getKeyId(), Bytes.wrap(proto.getSalt().toByteArray()), proto.getKeyCheck()));
+                                proto.getKeyId(), Bytes.wrap(proto.getSalt().toByteArray()), proto.getKeyCheck()),
+                proto.getGroup());
     }
 }

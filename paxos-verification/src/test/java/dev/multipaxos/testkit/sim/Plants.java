@@ -54,6 +54,7 @@ final class Plants {
                     SlotPathMutants.all(),
                     HostMutants.journal(),
                     PermissionMutants.all(),
+                    BackupMutants.all(),
                     RangeMutants.commits(),
                     RangeMutants.reads(),
                     RangeMutants.transfers(),

@@ -194,7 +194,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             return joining(Math.max(policy.undescribed(), policy.unannounced()));
         }
         int id = catalog.nextNumber();
-        catalog.put(GroupEntry.founded(id, wanted.type(), wanted.name(), founders, replicas));
+        catalog.put(GroupEntry.founded(id, wanted.type(), wanted.name(), founders, replicas)
+                .seeded(wanted.seed()));
         return Answer.done(id);
     }
 
@@ -205,6 +206,9 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     private Answer onCreateAgain(GroupEntry known, Create wanted) {
         if (known.ending()) {
             return Answer.notYet(named(known.name()) + " is being removed, which waits for hosts " + known.hosts());
+        } else if (!wanted.seed().equals(GroupEntry.Seed.NONE) && !wanted.seed().equals(known.seed())) {
+            return Answer.refused(
+                    named(known.name()) + " already exists: remove it first, or restore under another name");
         } else if (!known.type().equals(wanted.type())) {
             return Answer.refused(named(known.name()) + " is there already, of type \"" + known.type() + "\" and not \""
                     + wanted.type() + "\"");

@@ -13,6 +13,7 @@ import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
 import dev.multipaxos.wire.stored.RecordCodec;
 import dev.multipaxos.wire.stored.StateRecord;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,6 +75,8 @@ public final class GroupStorage implements DurableStorage {
     private boolean isGone;
     private boolean isDamaged;
     private boolean hasWarned;
+    private @Nullable LogTail tail; // Null unless a continuous backup reads this replica.
+    private boolean isTailRead; // Whether the log was read since the last sweep.
 
     GroupStorage(SharedJournal journal, int number) {
         this.journal = journal;
@@ -204,6 +207,22 @@ public final class GroupStorage implements DurableStorage {
         owner = by;
     }
 
+    /** Allows records to be appended although no node runs. */
+    synchronized void openedOffline() {
+        isOpening = false;
+    }
+
+    /** Prepares the storage for a node, after records were appended without one. */
+    synchronized void closedOffline() {
+        isOpening = true;
+        held.discard(); // Replay must read the new records from the journal.
+    }
+
+    /** {@return whether the log is chosen up to a slot, or a node has already used the storage} */
+    public synchronized boolean isSeeded(long slot) {
+        return chosenUpTo >= slot || !promised.equals(Ballot.ZERO);
+    }
+
     /** {@return whether the node is opening and needs a snapshot, because it cannot recover from the log alone} */
     synchronized boolean needsSnapshot() {
         return isOpening && obsoleteUpTo > 0;
@@ -241,6 +260,9 @@ public final class GroupStorage implements DurableStorage {
         }
         bytesSinceTrim += write(kind, slotTo, head, body);
         appendedPosition = journal.position();
+        if (tail != null && !tail.add(kind, slotTo, head, body)) {
+            discardTail();
+        }
     }
 
     private static Record decoded(int kind, Bytes head) {
@@ -339,6 +361,10 @@ public final class GroupStorage implements DurableStorage {
     synchronized long pass(boolean isUrgent) {
         boolean holds = !isGone && (isUrgent ? top : topAtSweep) > obsoleteUpTo;
         topAtSweep = top;
+        if (!isTailRead) {
+            discardTail();
+        }
+        isTailRead = false;
         return holds ? top : 0;
     }
 
@@ -369,6 +395,7 @@ public final class GroupStorage implements DurableStorage {
     /** Records that the group has left the host and its node has stopped. */
     synchronized void leave() {
         isGone = true;
+        discardTail();
     }
 
     // ---- shared with the host
@@ -393,7 +420,30 @@ public final class GroupStorage implements DurableStorage {
     @Override
     public long read(int ofGroup, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor)
             throws StorageException {
-        return journal.read(number, slotFrom, slotTo, maxBytes, visitor);
+        List<LogTail.Kept> kept = takeFromTail(slotFrom, slotTo, maxBytes);
+        try {
+            for (LogTail.Kept record : kept) {
+                visitor.record(number, record.kind(), record.slot(), record.slot(), record.content());
+            }
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot decode a record that was just encoded", e);
+        }
+        return kept.isEmpty() ? journal.read(number, slotFrom, slotTo, maxBytes, visitor) : slotFrom - 1 + kept.size();
+    }
+
+    private synchronized List<LogTail.Kept> takeFromTail(long slotFrom, long slotTo, long maxBytes) {
+        isTailRead = true;
+        if (tail == null && !isGone && journal.isBackedUp()) {
+            tail = new LogTail(journal.tails(), top);
+        }
+        return tail == null ? List.of() : tail.take(slotFrom, slotTo, maxBytes);
+    }
+
+    private void discardTail() {
+        if (tail != null) {
+            tail.discardUpTo(Long.MAX_VALUE);
+            tail = null;
+        }
     }
 
     @Override

@@ -35,6 +35,7 @@ public final class SharedJournal {
     private final Throttle throttle;
     private final long memoryBytes;
     private final RequestBudget smallSnapshots;
+    private final RequestBudget tails;
     private final Map<Integer, GroupStorage> parts = new ConcurrentSkipListMap<>();
     private final Queue<StorageTask> storageTasks = new ConcurrentLinkedQueue<>();
     private final Object reading = new Object();
@@ -45,6 +46,7 @@ public final class SharedJournal {
     private boolean unsynced;
     private boolean hasRolled;
     private volatile long position;
+    private volatile boolean isBackedUp;
     private volatile long appendableBytes = Long.MAX_VALUE; // Limited only while the disk is full.
     private final AtomicLong queuedSnapshotBytes = new AtomicLong();
 
@@ -63,6 +65,7 @@ public final class SharedJournal {
         this.throttle = throttle;
         this.memoryBytes = memoryBytes;
         this.smallSnapshots = new RequestBudget(Integer.MAX_VALUE, memoryBytes / 4);
+        this.tails = new RequestBudget(Integer.MAX_VALUE, memoryBytes / 16);
     }
 
     /** {@return the storage of the catalog's node} When that node starts, it replays the journal for all groups. */
@@ -132,6 +135,19 @@ public final class SharedJournal {
     /** {@return the memory budget for small snapshots, which are kept in memory so that they can be appended again} */
     RequestBudget smallSnapshots() {
         return smallSnapshots;
+    }
+
+    /** Records that a backup has contacted the host. A group whose log is read then keeps a {@link LogTail}. */
+    public void expectBackup() {
+        isBackedUp = true;
+    }
+
+    boolean isBackedUp() {
+        return isBackedUp;
+    }
+
+    RequestBudget tails() {
+        return tails;
     }
 
     void later(StorageTask storageTask) {

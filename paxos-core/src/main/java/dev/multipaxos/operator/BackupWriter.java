@@ -1,0 +1,54 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.wire.stored.BackupHeader;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Takes one full backup. */
+interface BackupWriter {
+
+    /** A finished backup. */
+    record Taken(BackupHeader header, BackupResult result) {}
+
+    /**
+     * Writes the backup.
+     *
+     * @param file the file behind {@code out}, which may be truncated to start over; null if the stream cannot be
+     *     rewound
+     */
+    Taken write(OutputStream out, @Nullable FileChannel file) throws IOException;
+
+    /** {@return the writer for the cluster or the group that the requests address} */
+    static BackupWriter of(MemberRequests requests, List<String> members, BackupOptions options) throws IOException {
+        ClusterProbe probe = new ClusterProbe(requests.forGroup(null), members);
+        return isOfHosts(probe, requests)
+                ? new HostBackupTask(probe, Objects.requireNonNullElse(requests.name(), ""), options, 1)
+                : new BackupTask(probe, options);
+    }
+
+    /** {@return whether the probe's cluster consists of hosts} Fails if it does not, but the requests name a group. */
+    static boolean isOfHosts(ClusterProbe probe, MemberRequests requests) throws IOException {
+        probe.survey(id -> false, false);
+        if (!probe.isCatalog() && requests.name() != null) {
+            throw new PaxosException.InvalidConfiguration(
+                    List.of("the members are standalone nodes, which have no named groups. Only hosts have them"));
+        }
+        return probe.isCatalog();
+    }
+
+    /** Writes a new file that only its owner can read, and makes its content durable. */
+    default Taken toFile(Path file) throws IOException {
+        try (FileChannel channel = PrivateFiles.create(file)) {
+            Taken taken = write(Channels.newOutputStream(channel), channel);
+            channel.force(true);
+            return taken;
+        }
+    }
+}

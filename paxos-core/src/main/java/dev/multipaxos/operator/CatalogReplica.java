@@ -1,0 +1,107 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.execution.ChosenMembers;
+import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.ResultSink;
+import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.runtime.host.catalog.CatalogMachine;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.runtime.startup.ProtocolNumbers;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
+
+/** Executes the snapshot and the log of a cluster's catalog outside the cluster. Owned by one thread. */
+final class CatalogReplica implements RestoreSource.Visitor {
+    private static final int ANY = Integer.MAX_VALUE;
+
+    private final Catalog catalog = new Catalog();
+    private final Execution<CatalogCommand, CatalogCommand.Answer> execution;
+    private long slot;
+
+    CatalogReplica(BootstrapConfig founding) {
+        execution = new Execution<>(
+                new CatalogMachine(catalog),
+                CatalogMachine.COMMANDS,
+                CatalogMachine.ANSWERS,
+                new Sessions(SessionRules.STANDARD),
+                new ClusterFeatureLevels(0, new FeatureLevels(FeatureLevels.KNOWN, ANY, ANY, ANY)),
+                new ChosenMembers(ProtocolNumbers.configuration(founding)));
+    }
+
+    /** Replaces the state with a snapshot. */
+    void restore(InputStream in) throws IOException {
+        SnapshotPart.Header header = SnapshotCodec.readHeader(in);
+        for (int i = 0; i < header.configurations(); i++) {
+            SnapshotCodec.readConfiguration(in);
+        }
+        run(() -> execution.restore(header, in));
+        slot = header.slot();
+    }
+
+    @Override
+    public boolean chosen(Record.Chosen next) throws IOException {
+        run(() -> execution.execute(next.slot(), next.value(), ResultSink.NONE));
+        slot = next.slot();
+        return true;
+    }
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    /** Runs a step on another thread. An execution clears the interrupt flag, but an interrupt must stop the caller. */
+    private static void run(Step step) throws IOException {
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        ForkJoinPool.commonPool().execute(() -> {
+            try {
+                step.run();
+                done.complete(true);
+            } catch (Throwable failure) {
+                done.completeExceptionally(failure);
+            }
+        });
+        try {
+            Waits.await(done);
+        } catch (InterruptedIOException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new IOException(
+                    "the catalog of the hosts cannot be read. If the hosts run a later version of the"
+                            + " library, use that version: " + e.getMessage(),
+                    e);
+        }
+    }
+
+    Catalog catalog() {
+        return catalog;
+    }
+
+    long slot() {
+        return slot;
+    }
+
+    /** {@return the slot, log time, feature levels and membership} */
+    SnapshotPart.Header header() {
+        Register members = execution.members().now();
+        long millis = execution.logTimeMillis();
+        return new SnapshotPart.Header(
+                slot, millis, millis, 1, 0, execution.levels().now(), members.version() == 0 ? null : members);
+    }
+
+    /** {@return the highest number of a group or a placement in the catalog} */
+    int lastNumber() {
+        return catalog.lastNumber();
+    }
+}

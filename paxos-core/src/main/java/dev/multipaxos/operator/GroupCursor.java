@@ -1,0 +1,238 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.operator.HostPositions.Replica;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks how far one group has been copied, and how far a quorum has confirmed that its log reaches. The cursor also
+ * selects the replica to copy from, and moves on to the next replica after a failure. Owned by one thread.
+ */
+final class GroupCursor {
+    static final long UNCONFIRMED = -1;
+
+    private static final long RETRY_NANOS = MemberRequests.RETRY_MILLIS * 1_000_000;
+
+    private final int id;
+    private final String name;
+    private final MemberRequests requests;
+    private List<Replica> replicas = List.of(); // The replicas that have a state machine.
+    private int host; // The host that is tried first.
+    private long slot;
+    private long completeMillis;
+    private long confirmedSlot = UNCONFIRMED;
+    private long confirmedMillis;
+    private @Nullable CompletableFuture<Long> barrier;
+    private long barrierMillis;
+    private long barrierNanos;
+    private String problem = "";
+    private long failingNanos; // When the first of the consecutive failed attempts began.
+    private int failures;
+    private boolean isHopeless;
+    private long retryNanos = System.nanoTime();
+
+    /** Creates a cursor after a slot that includes every command acknowledged before {@code completeMillis}. */
+    GroupCursor(int id, String name, MemberRequests requests, long slot, long completeMillis) {
+        this.id = id;
+        this.name = name;
+        this.requests = requests;
+        this.slot = slot;
+        this.completeMillis = completeMillis;
+    }
+
+    int id() {
+        return id;
+    }
+
+    String name() {
+        return name;
+    }
+
+    MemberRequests requests() {
+        return requests;
+    }
+
+    /** {@return the last slot that was copied} */
+    long slot() {
+        return slot;
+    }
+
+    /** {@return a time such that the copied slots include every command that was acknowledged before it} */
+    long completeMillis() {
+        return completeMillis;
+    }
+
+    /** {@return the slot of the latest confirmation, or {@link #UNCONFIRMED}} */
+    long confirmedSlot() {
+        return confirmedSlot;
+    }
+
+    boolean isConfirmed() {
+        return confirmedSlot != UNCONFIRMED;
+    }
+
+    /** {@return whether the copy has reached a confirmed slot} */
+    boolean isComplete() {
+        return isConfirmed() && slot >= confirmedSlot;
+    }
+
+    /** {@return the last slot that is known to be chosen} */
+    long knownSlot() {
+        long known = Math.max(slot, confirmedSlot);
+        for (Replica replica : replicas) {
+            known = Math.max(known, replica.chosenUpTo());
+        }
+        return known;
+    }
+
+    void copied(long upTo) {
+        slot = upTo;
+        succeeded();
+    }
+
+    // ---- confirmation
+
+    /** Discards the confirmation, so that the next poll requests a new one. */
+    void reconfirm() {
+        confirmedSlot = UNCONFIRMED;
+        barrier = null;
+    }
+
+    /**
+     * Handles a poll that began at the given time. A quorum of idle replicas confirms the end of the log without waking
+     * the group. Otherwise one replica passes a read barrier.
+     */
+    void polled(List<Replica> found, long polledMillis) {
+        replicas = found.stream().filter(replica -> !replica.isWitness()).toList();
+        if (isConfirmed()) {
+            if (!isComplete() && replicas.stream().allMatch(replica -> replica.chosenUpTo() < confirmedSlot)) {
+                failed("no reachable replica has the confirmed slot " + confirmedSlot, System.nanoTime());
+            }
+            return;
+        }
+        long idleSlot = idleSlot(found);
+        if (idleSlot != UNCONFIRMED) {
+            confirmed(idleSlot, polledMillis);
+            return;
+        }
+        Replica from = barrier == null ? source(0) : null;
+        if (from != null) {
+            barrierMillis = System.currentTimeMillis();
+            barrierNanos = System.nanoTime();
+            barrier = requests.readIndex(from.address());
+        }
+    }
+
+    /** {@return the slot after which a quorum of the replicas has accepted nothing, or {@link #UNCONFIRMED}} */
+    static long idleSlot(List<Replica> replicas) {
+        for (Replica one : replicas) {
+            int agreeing = 0;
+            for (Replica other : replicas) {
+                agreeing += other.idleQuorum() > 0 && other.chosenUpTo() == one.chosenUpTo() ? 1 : 0;
+            }
+            if (one.idleQuorum() > 0 && agreeing >= one.idleQuorum()) {
+                return one.chosenUpTo();
+            }
+        }
+        return UNCONFIRMED;
+    }
+
+    /** Collects the outcome of a read barrier, if there is one. */
+    void collectBarrier() throws IOException {
+        CompletableFuture<Long> passed = barrier;
+        if (passed != null && passed.isDone()) {
+            barrier = null;
+            try {
+                confirmed(Waits.await(passed), barrierMillis);
+            } catch (PaxosException.Unavailable e) {
+                failed("no quorum confirmed where its log ends: " + e.getMessage(), barrierNanos);
+            }
+        }
+    }
+
+    /** Uses the most advanced replica's last slot in place of a confirmation. {@return whether there is a replica} */
+    boolean acceptStale() {
+        Optional<Replica> best = replicas.stream().max(Comparator.comparingLong(Replica::chosenUpTo));
+        best.ifPresent(replica -> {
+            host = replica.host();
+            confirmed(replica.chosenUpTo(), 0);
+        });
+        return best.isPresent();
+    }
+
+    private void confirmed(long upTo, long beforeMillis) {
+        barrier = null;
+        confirmedSlot = upTo;
+        confirmedMillis = beforeMillis;
+        succeeded();
+    }
+
+    // ---- sources and failures
+
+    /** {@return the replica to ask next among those that have reached a slot; null if there is none} */
+    @Nullable
+    Replica source(long needed) {
+        List<Replica> able = replicas.stream()
+                .filter(replica -> replica.chosenUpTo() >= needed)
+                .toList();
+        if (able.isEmpty()) {
+            return null;
+        }
+        Replica first = able.get(host == 0 ? id % able.size() : 0); // Spread the groups over the hosts.
+        Replica next = host == 0
+                ? first
+                : able.stream().filter(one -> one.host() >= host).findFirst().orElse(first);
+        host = next.host();
+        return next;
+    }
+
+    int replicaCount() {
+        return replicas.size();
+    }
+
+    boolean mayRetry(long nowNanos) {
+        return nowNanos - retryNanos >= 0;
+    }
+
+    void postpone() {
+        retryNanos = System.nanoTime() + RETRY_NANOS;
+    }
+
+    void tryNextHost() {
+        host++;
+    }
+
+    /** Records that an attempt, which began at the given time, has failed. */
+    void failed(String why, long begunNanos) {
+        failingNanos = failures++ == 0 ? begunNanos : failingNanos;
+        problem = why;
+        isHopeless = failures >= replicas.size()
+                && System.nanoTime() - failingNanos >= requests.timeout().toNanos();
+        tryNextHost();
+        postpone();
+    }
+
+    private void succeeded() {
+        failures = 0;
+        problem = "";
+        isHopeless = false;
+        if (isComplete()) {
+            completeMillis = Math.max(completeMillis, confirmedMillis);
+        }
+    }
+
+    /** {@return why the last attempt failed; empty if it succeeded} */
+    String problem() {
+        return problem;
+    }
+
+    /** {@return whether every replica was tried, and all attempts have failed for longer than the timeout} */
+    boolean isHopeless() {
+        return isHopeless;
+    }
+}

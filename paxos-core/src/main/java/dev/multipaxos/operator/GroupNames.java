@@ -1,0 +1,32 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.wire.PeerText;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Formats messages about groups. */
+final class GroupNames {
+    /** A message lists at most this many groups. */
+    private static final int LISTED_MAX = 20;
+
+    private GroupNames() {}
+
+    static String quote(String name) {
+        return "group " + PeerText.quoted(name);
+    }
+
+    static String count(int groups) {
+        return groups + (groups == 1 ? " group" : " groups");
+    }
+
+    /** {@return one indented line for each of the first groups, given a map from their names to remarks} */
+    static String lines(Map<String, String> remarks) {
+        return new TreeMap<>(remarks)
+                        .entrySet().stream()
+                                .limit(LISTED_MAX)
+                                .map(one -> "\n  " + quote(one.getKey()) + ": " + one.getValue())
+                                .collect(Collectors.joining())
+                + (remarks.size() > LISTED_MAX ? "\n  and " + (remarks.size() - LISTED_MAX) + " more" : "");
+    }
+}

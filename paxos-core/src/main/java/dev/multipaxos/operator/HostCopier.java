@@ -1,0 +1,286 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.operator.HostPositions.Replica;
+import dev.multipaxos.runtime.host.catalog.GroupFounding;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.catalog.BackupEntry;
+import dev.multipaxos.wire.catalog.CatalogCodec;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.stored.LogPart;
+import dev.multipaxos.wire.stored.SnapshotPart;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies the groups of a cluster of hosts, and turns them into a sequence of {@link BackupEntry entries}. Both a full
+ * backup and a continuous backup use this class. It executes the catalog's log locally to learn which groups exist.
+ * Owned by one thread.
+ */
+final class HostCopier {
+    /** The maximum number of requests for data in flight. It bounds the memory that the responses need. */
+    private static final int BUSY_MAX = 256;
+
+    private static final long WAIT_MILLIS = 20;
+
+    /** Receives the entries. */
+    interface Output {
+        void add(BackupEntry entry) throws IOException;
+    }
+
+    private final ClusterProbe probe;
+    private final BootstrapConfig founding;
+    private final String only;
+    private final Output out;
+    private final HostPositions hosts;
+    private final CatalogReplica replica;
+    private final GroupTransfer catalog;
+    private final NavigableMap<Integer, GroupTransfer> groups = new TreeMap<>();
+    private final GroupTransfer.Sink sink = new GroupSink();
+    private final Semaphore responses = new Semaphore(0);
+    private SnapshotPart.@Nullable Header listed; // The header of the last listing.
+    private long listedMillis; // The time up to which an earlier copier has listed the groups.
+    private boolean copiesGroups;
+    private boolean startsWithSnapshots = true;
+    private int turn; // The id of the group that sends the first request of the next step.
+    private ToLongFunction<GroupCursor> logLimit = group -> 0;
+
+    /**
+     * Creates a copier.
+     *
+     * @param only the name of the only group to copy; empty for all groups
+     * @throws PaxosException.Unavailable if no host responds
+     */
+    HostCopier(ClusterProbe probe, BootstrapConfig founding, String only, Output out) throws IOException {
+        this.probe = probe;
+        this.founding = founding;
+        this.only = only;
+        this.out = out;
+        this.hosts = new HostPositions(probe);
+        this.replica = new CatalogReplica(founding);
+        this.catalog = new GroupTransfer(
+                new GroupCursor(BootstrapConfig.CATALOG, "", probe.requests(), 0, 0), new CatalogSink(), true);
+    }
+
+    /** Continues after the entries of an earlier copier. Groups are then copied from their logs where possible. */
+    void resume(HostBackupSource earlier) {
+        startsWithSnapshots = false;
+        copiesGroups = true;
+        listedMillis = earlier.completeMillis(BootstrapConfig.CATALOG);
+        for (BackupScan.Found found : earlier.scan().groups()) {
+            add(
+                    found.entry(),
+                    found.end().slot(),
+                    earlier.completeMillis(found.entry().id()));
+        }
+    }
+
+    private void add(GroupEntry entry, long slot, long completeMillis) {
+        // The cluster id of a group differs from that of any later group with the same name.
+        BootstrapConfig config = GroupFounding.of(entry, founding, idOf(founding));
+        MemberRequests requests = probe.requests().forGroup(entry.name()).forCluster(idOf(config));
+        GroupCursor cursor = new GroupCursor(entry.id(), entry.name(), requests, slot, completeMillis);
+        groups.put(entry.id(), new GroupTransfer(cursor, sink, startsWithSnapshots));
+    }
+
+    private static long idOf(BootstrapConfig config) {
+        return BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(config));
+    }
+
+    GroupCursor catalog() {
+        return catalog.group();
+    }
+
+    /** {@return a time such that the entries list every group that was created before it} */
+    long listedMillis() {
+        return Math.max(listedMillis, catalog().completeMillis());
+    }
+
+    /** {@return the groups that exist, without the catalog} */
+    List<GroupCursor> groups() {
+        return groups.values().stream().map(GroupTransfer::group).toList();
+    }
+
+    /** {@return the catalog, followed by the groups} */
+    List<GroupCursor> all() {
+        return Stream.concat(Stream.of(catalog()), groups().stream()).toList();
+    }
+
+    boolean anyGroup(Predicate<GroupEntry> which) {
+        return groups.keySet().stream()
+                .map(replica.catalog()::group)
+                .anyMatch(entry -> entry != null && which.test(entry));
+    }
+
+    HostPositions hosts() {
+        return hosts;
+    }
+
+    /** Starts to copy the groups. Until then, only the catalog is copied. */
+    void allowSnapshots() {
+        copiesGroups = true;
+    }
+
+    /** Sets the last slot of each group's log that may be copied. Initially no log is copied. */
+    void copyLogsUpTo(ToLongFunction<GroupCursor> limit) {
+        logLimit = limit;
+    }
+
+    /** Asks the hosts for their replicas, and requests a confirmation for each group that has none. */
+    void poll() throws IOException {
+        long millis = System.currentTimeMillis();
+        long nanos = System.nanoTime();
+        Map<Integer, List<Replica>> found = hosts.poll();
+        for (GroupCursor group : all()) {
+            List<Replica> replicas = found.getOrDefault(group.id(), List.of());
+            group.polled(replicas, millis);
+            if (group.replicaCount() == 0) {
+                group.failed(absence(group), nanos);
+            }
+        }
+    }
+
+    private String absence(GroupCursor group) {
+        GroupEntry entry = replica.catalog().group(group.id());
+        List<Integer> expected = entry == null ? hosts.ids() : entry.hosts();
+        return expected.stream().map(hosts::absence).collect(Collectors.joining("; "));
+    }
+
+    /** Collects the responses that have arrived, sends further requests, and waits briefly for the next response. */
+    void step() throws IOException {
+        responses.drainPermits();
+        catalog().collectBarrier();
+        catalog.collect(Long.MAX_VALUE);
+        int busy = 0;
+        for (GroupTransfer transfer : groups.values()) {
+            transfer.group().collectBarrier();
+            transfer.collect(logLimit.applyAsLong(transfer.group()));
+            busy += transfer.isBusy() ? 1 : 0;
+        }
+        long now = System.nanoTime();
+        catalog.start(catalog().knownSlot(), now, responses::release);
+        // Start with the groups that had to wait in the last step, so that busy groups cannot starve them.
+        for (Map<Integer, GroupTransfer> part : List.of(groups.tailMap(turn), groups.headMap(turn))) {
+            for (GroupTransfer transfer : part.values()) {
+                GroupCursor group = transfer.group();
+                if (copiesGroups && busy < BUSY_MAX && !transfer.isBusy()) {
+                    transfer.start(Math.min(logLimit.applyAsLong(group), group.knownSlot()), now, responses::release);
+                    busy += transfer.isBusy() ? 1 : 0;
+                    turn = group.id() + 1;
+                }
+            }
+        }
+        try {
+            boolean unused = responses.tryAcquire(Math.max(1, busy / 2), WAIT_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            throw Waits.interrupted();
+        }
+    }
+
+    /** {@return the problems of the groups that match, by name} */
+    Map<String, String> problems(Predicate<GroupCursor> which) {
+        Map<String, String> problems = new HashMap<>();
+        groups().stream()
+                .filter(which)
+                .forEach(group -> problems.put(
+                        group.name(), group.problem().isEmpty() ? "its copy has not caught up" : group.problem()));
+        return problems;
+    }
+
+    /** Adds a listing if the groups in the catalog have changed. */
+    private void list(long unknownSinceMillis) throws IOException {
+        Set<Integer> ids = new TreeSet<>(listed == null ? groups.keySet() : Set.of());
+        for (Integer id = replica.catalog().nextChanged();
+                id != null;
+                id = replica.catalog().nextChanged()) {
+            ids.add(id);
+        }
+        List<GroupEntry> changed = new ArrayList<>();
+        List<Integer> removed = new ArrayList<>();
+        for (int id : ids) {
+            GroupEntry entry = replica.catalog().group(id);
+            if (entry != null && !entry.ending() && (only.isEmpty() || only.equals(entry.name()))) {
+                changed.add(entry);
+                if (!groups.containsKey(id)) {
+                    add(entry, 0, listedMillis());
+                }
+            } else if (groups.containsKey(id)) {
+                removed.add(id);
+                out.add(new BackupEntry.Gap(
+                        id, Objects.requireNonNull(groups.remove(id)).group().completeMillis()));
+            }
+        }
+        SnapshotPart.Header at = replica.header();
+        boolean hasNewHosts = listed != null && !Objects.equals(listed.register(), at.register());
+        if (listed == null
+                || hasNewHosts
+                || !listed.levels().equals(at.levels())
+                || !changed.isEmpty()
+                || !removed.isEmpty()) {
+            listed = at;
+            CatalogCodec.State state = new CatalogCodec.State(replica.lastNumber(), List.of(), changed, true);
+            out.add(new BackupEntry.Listing(at, state, removed, unknownSinceMillis));
+        }
+        if (hasNewHosts) {
+            hosts.rediscover();
+        }
+    }
+
+    private final class CatalogSink implements GroupTransfer.Sink {
+        private final ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+
+        @Override
+        public void chunk(GroupCursor group, BackupEntry.Chunk chunk) throws IOException {
+            if (chunk.isFirst()) {
+                snapshot.reset();
+            }
+            snapshot.writeBytes(chunk.content().toArray());
+            if (chunk.isLast()) {
+                replica.restore(new ByteArrayInputStream(snapshot.toByteArray()));
+                list(Math.max(1, listedMillis()));
+            }
+        }
+
+        @Override
+        public void slots(GroupCursor group, Bytes logPart) throws IOException {
+            for (Record.Chosen slot : LogPart.decode(logPart)) {
+                replica.chosen(slot);
+                list(0);
+            }
+        }
+    }
+
+    private final class GroupSink implements GroupTransfer.Sink {
+        @Override
+        public void chunk(GroupCursor group, BackupEntry.Chunk chunk) throws IOException {
+            if (chunk.isFirst() && (group.slot() > 0 || !startsWithSnapshots)) {
+                out.add(new BackupEntry.Gap(group.id(), group.completeMillis()));
+            }
+            out.add(chunk);
+        }
+
+        @Override
+        public void slots(GroupCursor group, Bytes logPart) throws IOException {
+            out.add(new BackupEntry.Slots(group.id(), logPart));
+        }
+    }
+}

@@ -1,0 +1,254 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.catalog.BackupEntry;
+import dev.multipaxos.wire.stored.BackupHeader;
+import dev.multipaxos.wire.stored.LogPart;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a backup directory of hosts up to date, as {@link LogCopy} does for nodes. The directory has the same files,
+ * but each slot of its log is a batch of entries from many groups. A full backup has the number of the last batch that
+ * was written before it began. Owned by one thread.
+ */
+final class HostLogCopy {
+    private static final long ROUND_MILLIS = 500;
+    /** A group counts as stuck if a failure has kept its copy from advancing for this long. */
+    private static final long STUCK_MILLIS = 2_000;
+
+    private final ClusterProbe probe;
+    private final BackupDirectory directory;
+    private final String only;
+    private final BackupOptions options;
+    private final FollowListener listener;
+    private final BackupScheduler backups;
+    private final LogFileWriter files;
+    private final EntryBuffer entries = new EntryBuffer(this::append);
+    private final Set<Integer> gaps = new HashSet<>(); // The groups that needed a snapshot since the last report.
+    private @Nullable BackupHeader newest;
+    private boolean isStarting; // Whether a backup is being taken that depends on no earlier file.
+    private boolean hasStarted; // Whether logs have been copied in this run.
+    private boolean needsBackup; // Whether a file that a restore needs has disappeared.
+    private long batch; // The last batch that was written.
+    private @Nullable Map<Integer, Long> behind; // The last list that was written after the start of the newest backup.
+
+    private HostLogCopy(
+            ClusterProbe probe,
+            BackupDirectory directory,
+            String only,
+            Duration every,
+            BackupOptions options,
+            FollowListener listener)
+            throws IOException {
+        this.probe = probe;
+        this.directory = directory;
+        this.only = only;
+        this.options = options;
+        this.listener = listener;
+        this.files = new LogFileWriter(directory, probe, options.keys());
+        this.backups = new BackupScheduler(this::beginBackup, directory, every.toMillis(), listener);
+    }
+
+    /**
+     * Runs until the thread is interrupted.
+     *
+     * @param only the name of the only group to copy; empty for all groups
+     * @param waitsAtStart whether to keep trying if the cluster is unavailable at the start
+     */
+    static void run(
+            ClusterProbe probe,
+            BackupDirectory directory,
+            String only,
+            Duration every,
+            BackupOptions options,
+            FollowListener listener,
+            boolean waitsAtStart)
+            throws IOException {
+        HostLogCopy copy = new HostLogCopy(probe, directory, only, every, options, listener);
+        try (copy.backups;
+                copy.files) {
+            String reported = "";
+            while (true) {
+                try {
+                    copy.follow(copy.needsBackup ? copy.startOver() : copy.resume());
+                    copy.needsBackup = true;
+                } catch (PaxosException.Unavailable | SnapshotCopy.CopyAborted e) {
+                    if (!copy.hasStarted && !waitsAtStart) {
+                        throw e;
+                    } else if (!reported.equals(e.getMessage())) {
+                        reported = String.valueOf(e.getMessage());
+                        listener.event("WARNING: the copy has stalled, and keeps trying: " + reported);
+                    }
+                    Waits.pause(ROUND_MILLIS);
+                }
+            }
+        }
+    }
+
+    /** Starts a new log file, so that the files before the backup can be deleted. */
+    private BackupWriter beginBackup() throws IOException {
+        files.close();
+        behind = null; // The next round writes a batch, so the next backup gets a higher number.
+        // The log continues where the copy is now, so a later backup must not be behind that point.
+        return new HostBackupTask(probe, only, options.withStaleAllowed(options.allowsStale() && isStarting), batch);
+    }
+
+    /** {@return the content of the directory} If the directory cannot be continued, a full backup is taken first. */
+    private HostBackupSource resume() throws IOException {
+        BackupHeader any = LogCopy.expectCluster(probe, directory, files.keyId(), only);
+        probe.survey(id -> false, false);
+        if (any != null) {
+            try {
+                HostBackupSource found = read();
+                if (found.missing().isEmpty() && found.scan().groups().stream().noneMatch(BackupScan.Found::isCutOff)) {
+                    if (!newest().keyId().equals(files.keyId())
+                            || !found.warnings().isEmpty()) {
+                        backups.request();
+                    }
+                    return found;
+                }
+                listener.event("WARNING: the log in " + directory.place()
+                        + " is incomplete, so a new backup will be taken. " + found.missing());
+            } catch (IOException e) {
+                listener.event("WARNING: " + FileCheck.describe(directory.place(), e) + ". A new backup will be taken");
+            }
+        }
+        return startOver();
+    }
+
+    private BackupHeader newest() {
+        return Objects.requireNonNull(newest, "the directory has been read");
+    }
+
+    private HostBackupSource read() throws IOException {
+        BackupSource source =
+                BackupSource.open(directory.place(), RestorePoint.UNLIMITED, RestorePoint.UNLIMITED, options.keys());
+        HostBackupSource found = new HostBackupSource(source, RestorePoint.UNLIMITED, RestorePoint.UNLIMITED);
+        newest = source.header();
+        batch = found.lastBatch();
+        return found;
+    }
+
+    /** Takes a backup that depends on no earlier file. Its number is above that of every batch so far. */
+    private HostBackupSource startOver() throws IOException {
+        backups.close();
+        FileCheck progress = directory.checkProgress(null);
+        batch = Math.max(Math.max(batch, directory.lastSlot()), progress == null ? 0 : progress.lastSlot());
+        for (Path file : directory.files("")) {
+            batch = Math.max(batch, BackupDirectory.slotOf(file));
+        }
+        batch++;
+        files.startOver();
+        isStarting = true;
+        BackupHeader taken = backups.take();
+        isStarting = false;
+        files.storeProgress(taken, BackupProgress.of(taken));
+        return read();
+    }
+
+    /** Copies the logs until a file that a restore needs has disappeared. */
+    private void follow(HostBackupSource start) throws IOException {
+        HostCopier copier = new HostCopier(probe, start.founding(), only, this::add);
+        copier.resume(start);
+        hasStarted = true;
+        copier.copyLogsUpTo(group -> Long.MAX_VALUE);
+        LagMonitor lag = new LagMonitor(
+                System::nanoTime,
+                System::currentTimeMillis,
+                probe.requests().timeout(),
+                listener,
+                new BackupProgress(0, start.completeMillis(BootstrapConfig.CATALOG)),
+                0);
+        listener.event("copying the logs of "
+                + (only.isEmpty() ? GroupNames.count(copier.groups().size()) : GroupNames.quote(only)));
+        while (!files.reportDeletedFile(newest(), listener)) {
+            long begunMillis = System.currentTimeMillis();
+            long endNanos = System.nanoTime() + ROUND_MILLIS * 1_000_000;
+            copyRound(copier, endNanos);
+            commit(copier, begunMillis);
+            report(copier, lag, begunMillis);
+            newest = backups.poll(newest());
+            Waits.pause(Math.max(1, (endNanos - System.nanoTime()) / 1_000_000));
+        }
+    }
+
+    private void copyRound(HostCopier copier, long endNanos) throws IOException {
+        copier.all().stream().filter(GroupCursor::isComplete).forEach(GroupCursor::reconfirm);
+        copier.poll();
+        while (!copier.all().stream().allMatch(GroupCursor::isComplete)) {
+            copier.step();
+            if (System.nanoTime() - endNanos >= 0) {
+                return;
+            }
+        }
+    }
+
+    private void add(BackupEntry entry) throws IOException {
+        if (entry instanceof BackupEntry.Chunk chunk && chunk.isLast()) {
+            gaps.add(chunk.group());
+        }
+        entries.add(entry);
+    }
+
+    private void append(Bytes encoded) throws IOException {
+        long next = batch + 1;
+        files.append(newest(), next, next, LogPart.encode(next, List.of(new Value.Batch(0, encoded))));
+        batch = next;
+    }
+
+    /** Records that the directory is complete up to the start of the round, except for the groups that are listed. */
+    private void commit(HostCopier copier, long begunMillis) throws IOException {
+        Map<Integer, Long> lagging = new HashMap<>();
+        for (GroupCursor group : copier.groups()) {
+            lagging.put(group.id(), group.completeMillis());
+        }
+        lagging.put(BootstrapConfig.CATALOG, copier.listedMillis());
+        lagging.values().removeIf(millis -> millis >= begunMillis);
+        if (!lagging.equals(behind)) {
+            behind = lagging;
+            entries.add(new BackupEntry.Behind(lagging));
+        }
+        entries.flush();
+        files.storeProgress(newest(), new BackupProgress(batch, begunMillis));
+    }
+
+    /** Reports the group that lags most as the lag of the copy. The slots of all groups are added up. */
+    private void report(HostCopier copier, LagMonitor lag, long begunMillis) {
+        List<GroupCursor> groups = copier.groups();
+        long complete = groups.stream().mapToLong(GroupCursor::completeMillis).reduce(copier.listedMillis(), Math::min);
+        long copied = groups.stream().mapToLong(GroupCursor::slot).sum();
+        Map<String, String> stuck = copier.problems(
+                group -> !group.problem().isEmpty() && begunMillis - group.completeMillis() > STUCK_MILLIS);
+        String obstacle = "";
+        if (begunMillis - copier.listedMillis() > STUCK_MILLIS
+                && !copier.catalog().problem().isEmpty()) {
+            obstacle = "the catalog, which lists the groups, cannot be copied: "
+                    + copier.catalog().problem();
+        } else if (!stuck.isEmpty()) {
+            obstacle = GroupNames.count(stuck.size()) + " cannot be copied:" + GroupNames.lines(stuck);
+        }
+        lag.summarize(copied, groups.stream().mapToLong(GroupCursor::knownSlot).sum(), complete, obstacle);
+        lag.report();
+        Map<String, String> skipped = new HashMap<>();
+        groups.stream()
+                .filter(group -> gaps.contains(group.id()))
+                .forEach(group -> skipped.put(group.name(), "its log continues after a snapshot"));
+        gaps.clear();
+        if (!skipped.isEmpty()) {
+            listener.event("WARNING: no host has the next slots of " + GroupNames.count(skipped.size())
+                    + " any more, so the points in time in that gap cannot be restored:" + GroupNames.lines(skipped));
+        }
+    }
+}

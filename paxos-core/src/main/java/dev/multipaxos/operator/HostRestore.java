@@ -1,0 +1,208 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.Membership;
+import dev.multipaxos.operator.HostSource.Group;
+import dev.multipaxos.operator.RestoredGroup.State;
+import dev.multipaxos.runtime.host.catalog.GroupFounding;
+import dev.multipaxos.runtime.host.journal.OfflineJournal;
+import dev.multipaxos.runtime.journal.HistoryWriter;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Restores the data directory of a host. The directory receives a new catalog, and the replicas that this catalog
+ * assigns to the host. The result depends only on the source and the settings, so each host can be restored separately.
+ */
+final class HostRestore implements RestorePlan {
+    private final HostSource source;
+    private final List<Group> groups;
+
+    HostRestore(HostSource source) {
+        this(source, source.groups());
+    }
+
+    private HostRestore(HostSource source, List<Group> groups) {
+        this.source = source;
+        this.groups = groups;
+    }
+
+    /** {@return a plan that restores one group, under a name that may differ from its old name} */
+    HostRestore only(String name, String newName) throws IOException {
+        Group old = groups.stream()
+                .filter(group -> group.report().name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new IOException("there is no " + GroupNames.quote(name)
+                        + " at the point that is restored. If the group was removed, restore an earlier time"));
+        RestoredGroup was = old.report();
+        RestoredGroup renamed =
+                new RestoredGroup(newName, was.type(), was.state(), was.slot(), was.time(), was.remark());
+        return new HostRestore(source, List.of(new Group(old.entry(), renamed, old.host())));
+    }
+
+    List<RestoredGroup> groups() {
+        return groups.stream().map(Group::report).toList();
+    }
+
+    /** {@return why the restored groups could contradict each other; empty if there is no such danger} */
+    String inconsistency() {
+        boolean hasRanges = groups.stream().anyMatch(group -> ConsistentCut.isNeededBy(group.entry()));
+        if (!hasRanges
+                || (source.isConsistent()
+                        && restored().size() == source.groups().size())) {
+            return "";
+        }
+        return "the groups of paxos-ranges have transactions across groups, but are not all restored to the same"
+                + " moment. Transactions may be applied in part, and keys that were moving between ranges may be lost";
+    }
+
+    /** Creates the only group in a running cluster. */
+    void upload(MemberRequests requests, List<String> hosts) throws IOException {
+        if (restored().size() != 1) {
+            throw new IOException("nothing was restored: a running cluster receives one group at a time, but there are "
+                    + restored().size() + ". Select one (--group)");
+        }
+        new GroupUpload(requests, hosts, source, restored().get(0)).run();
+    }
+
+    boolean isConsistent() {
+        return source.isConsistent() || groups.size() <= 1;
+    }
+
+    @Override
+    public BootstrapConfig founding() {
+        return source.founding();
+    }
+
+    @Override
+    public long slot() {
+        return groups.stream().mapToLong(group -> group.report().slot()).sum();
+    }
+
+    @Override
+    public long timeMillis() {
+        return groups.stream()
+                .mapToLong(group -> group.report().time().toEpochMilli())
+                .max()
+                .orElse(source.catalog().logTimeMillis());
+    }
+
+    @Override
+    public String shortfall() {
+        return Stream.of(
+                        source.missing(),
+                        list(State.INCOMPLETE, " cannot be restored completely:"),
+                        list(State.LOST, " cannot be restored, and would be left out:"))
+                .filter(text -> !text.isEmpty())
+                .collect(Collectors.joining("\n"));
+    }
+
+    @Override
+    public List<String> warnings() {
+        return Stream.concat(
+                        source.warnings().stream(),
+                        Stream.of(list(State.UNCONFIRMED, " may lack acknowledged commands:")))
+                .filter(text -> !text.isEmpty())
+                .toList();
+    }
+
+    private String list(State state, String heading) {
+        Map<String, String> remarks = new HashMap<>();
+        groups().stream()
+                .filter(group -> group.state() == state)
+                .forEach(group -> remarks.put(group.name(), group.remark()));
+        return remarks.isEmpty() ? "" : GroupNames.count(remarks.size()) + heading + GroupNames.lines(remarks);
+    }
+
+    @Override
+    public Membership oldMembership() {
+        return new RestoredMembership(source.founding(), source.catalog().register()).membership();
+    }
+
+    private List<Group> restored() {
+        return groups.stream()
+                .filter(group -> group.report().state() != State.LOST)
+                .toList();
+    }
+
+    /**
+     * Writes the groups first and the catalog last. A host refuses to start unless its catalog has the slot that the
+     * origin specifies, so it never starts from an interrupted restore.
+     */
+    @Override
+    public void write(Target target, DurableStorage storage) throws IOException {
+        if (!storage.trimsGroups()) {
+            throw new IOException(storage + " does not implement trimGroups, which a host requires");
+        }
+        List<Group> restored = restored();
+        RestoredCatalog catalog = new RestoredCatalog(source, oldMembership(), target.config(), restored);
+        OfflineJournal journal = OfflineJournal.forWriting(storage);
+        BootstrapConfig record = target.open(
+                journal.catalog(),
+                new BootstrapConfig.Origin(
+                        target.id(fingerprint(restored, catalog, target)),
+                        BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(source.founding())),
+                        source.catalog().slot(),
+                        source.founding().members().get(0).node(),
+                        source.isRescued()));
+        writeGroups(target, record, catalog, journal);
+        catalog.write(journal.catalog(), record);
+    }
+
+    /**
+     * Describes the restored data. The description becomes part of the cluster id, so hosts that were restored from
+     * different data reject each other, instead of running replicas that disagree about chosen slots.
+     */
+    private static String fingerprint(List<Group> restored, RestoredCatalog catalog, Target target) {
+        StringBuilder text = new StringBuilder().append('\n').append(target.keepsSessions());
+        for (Group group : restored) {
+            GroupEntry entry = catalog.entryOf(group);
+            text.append('\n')
+                    .append(List.of(
+                            group.entry().id(),
+                            group.report().slot(),
+                            group.report().time(),
+                            group.host()))
+                    .append(List.of(entry.id(), entry.name(), entry.hosts(), entry.wanted(), entry.preferred()));
+        }
+        return text.toString();
+    }
+
+    private void writeGroups(Target target, BootstrapConfig record, RestoredCatalog catalog, OfflineJournal journal)
+            throws IOException {
+        long cluster = BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(record));
+        HistoryWriter.Syncer syncer = new HistoryWriter.Syncer();
+        Map<Integer, RestoredReplica> replicas = new LinkedHashMap<>();
+        for (Group group : restored()) {
+            GroupEntry entry = catalog.entryOf(group);
+            if (entry.on(target.node()) != null && group.report().slot() > 0) {
+                DurableStorage part = journal.part(entry.id());
+                HistoryWriter writer = new HistoryWriter(part, GroupFounding.of(entry, record, cluster), syncer);
+                replicas.put(
+                        group.entry().id(), new RestoredReplica(part, writer, group.report(), target.keepsSessions()));
+            }
+        }
+        try {
+            source.copyTo(replicas::get);
+            for (RestoredReplica replica : replicas.values()) {
+                replica.finish();
+            }
+            journal.syncGroups();
+        } finally {
+            replicas.values().forEach(RestoredReplica::close);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        source.close();
+    }
+}

@@ -1,0 +1,67 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.Membership;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+
+/** The part of a {@link Restoration} that differs between a cluster of nodes and a cluster of hosts. */
+interface RestorePlan extends Closeable {
+
+    /**
+     * The bootstrap configuration of a new member, without the origin.
+     *
+     * @param founding the name that the operator has given to the new cluster
+     */
+    record Target(int node, BootstrapConfig config, String founding, boolean keepsSessions) {
+
+        /** Opens an empty storage for this member, and returns its complete bootstrap configuration. */
+        BootstrapConfig open(DurableStorage storage, BootstrapConfig.Origin origin) throws IOException {
+            BootstrapConfig record = config.withOrigin(origin);
+            storage.open(node, BootstrapConfigCodec.encode(record));
+            storage.replay((group, kind, slotFrom, slotTo, body) -> {});
+            return record;
+        }
+
+        /** {@return a hash of the cluster's name and a further text} */
+        long id(String more) {
+            return hash(founding + more);
+        }
+    }
+
+    /** {@return the old cluster's bootstrap configuration} */
+    BootstrapConfig founding();
+
+    long slot();
+
+    long timeMillis();
+
+    String shortfall();
+
+    List<String> warnings();
+
+    Membership oldMembership() throws IOException;
+
+    /** Opens an empty storage, and writes the new member's data. */
+    void write(Target target, DurableStorage storage) throws IOException;
+
+    /** {@return a 64-bit hash} An accidental collision is very unlikely. */
+    static long hash(String text) {
+        long id = 0xcbf29ce484222325L; // This is FNV-1a.
+        for (byte each : Bytes.utf8(text).toArray()) {
+            id = (id ^ (each & 0xff)) * 0x100000001b3L;
+        }
+        return id;
+    }
+
+    /** {@return the shortfall of a backup that does not provably reach a requested time} */
+    static String completeOnlyUpTo(long completeMillis, long upToMillis) {
+        return "known to be complete only up to " + Instant.ofEpochMilli(completeMillis) + ", not up to "
+                + Instant.ofEpochMilli(upToMillis);
+    }
+}

@@ -1,0 +1,22 @@
+package dev.multipaxos.runtime.host.backup;
+
+/**
+ * Keeps the groups that a host leads from proposing values, so that a backup can find a state that all groups had at
+ * one moment. Commands wait in their queues meanwhile. A pause ends by itself. Owned by the loop.
+ */
+public final class ProposalPause {
+    private static final long MILLIS_MAX = 5_000;
+
+    private boolean isRequested;
+    private long untilNanos;
+
+    /** Replaces the current pause. A length of 0 ends it. */
+    public void request(long millis, long nowNanos) {
+        isRequested = millis > 0;
+        untilNanos = nowNanos + Math.min(millis, MILLIS_MAX) * 1_000_000;
+    }
+
+    public boolean isOn(long nowNanos) {
+        return isRequested && nowNanos - untilNanos < 0;
+    }
+}

@@ -1,0 +1,134 @@
+package dev.multipaxos.runtime.journal;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.stored.SnapshotCodec;
+import dev.multipaxos.wire.stored.SnapshotPart;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes one group's history, which consists of a snapshot and the log after it, to the storage of a new cluster.
+ * Whatever describes the old cluster's members is replaced. The caller syncs the storage at the end.
+ */
+public final class HistoryWriter implements AutoCloseable {
+    private static final int BUFFER_BYTES = 32 << 10;
+
+    /** Syncs a journal periodically, so that appended records do not accumulate in memory. */
+    public static final class Syncer {
+        private static final int SYNC_BYTES = 4 << 20;
+
+        private long unsynced;
+
+        private void appended(DurableStorage storage, long bytes) throws IOException {
+            unsynced += bytes;
+            if (unsynced > SYNC_BYTES) {
+                unsynced = 0;
+                storage.sync();
+            }
+        }
+    }
+
+    private final DurableStorage storage;
+    private final BootstrapConfig founding;
+    private final RecordAppender records;
+    private final Syncer syncer;
+    private SnapshotStore.@Nullable Writer snapshot;
+    private long snapshotSlot;
+    private long lastSlot;
+
+    /** Creates a writer for the group that has the given bootstrap configuration in the new cluster. */
+    public HistoryWriter(DurableStorage storage, BootstrapConfig founding, Syncer syncer) {
+        this.storage = storage;
+        this.founding = founding;
+        this.records = new RecordAppender(storage, founding.group());
+        this.syncer = syncer;
+    }
+
+    /** Starts the snapshot with the content of a stream, which must include the header and the configurations. */
+    public void beginSnapshot(InputStream in) throws IOException {
+        SnapshotPart.Header old = SnapshotCodec.readHeader(in);
+        for (int i = 0; i < old.configurations(); i++) {
+            SnapshotCodec.readConfiguration(in);
+        }
+        beginSnapshot(old);
+        byte[] buffer = new byte[BUFFER_BYTES];
+        for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+            Objects.requireNonNull(snapshot).write(buffer, 0, count);
+        }
+    }
+
+    /** Starts the snapshot. The sessions and the state machine's bytes must follow. */
+    public void beginSnapshot(SnapshotPart.Header old) throws IOException {
+        if (!old.levels().equals(FeatureLevels.NONE)) {
+            storage.require(new Requirement(old.levels(), "").encode());
+        }
+        snapshotSlot = old.slot();
+        snapshot = storage.snapshots().create(founding.group(), snapshotSlot);
+        continueSnapshot(SnapshotCodec.encode(new SnapshotPart.Header(
+                old.slot(), old.logTimeMillis(), old.writtenMillis(), 1, old.sessions(), old.levels(), null)));
+        continueSnapshot(SnapshotCodec.encode(new SnapshotPart.Configuration(1, founding)));
+    }
+
+    public void continueSnapshot(Bytes bytes) throws IOException {
+        Objects.requireNonNull(snapshot).write(bytes.array(), bytes.offset(), bytes.length());
+    }
+
+    public SnapshotStore.Id commitSnapshot() throws IOException {
+        SnapshotStore.Id id = Objects.requireNonNull(snapshot).commit();
+        close();
+        records.append(new Record.Installed(snapshotSlot), Ballot.ZERO);
+        lastSlot = snapshotSlot;
+        return id;
+    }
+
+    /** Appends the next slot. A membership change becomes a no-op, because it must not affect the new cluster. */
+    public void append(Record.Chosen next) throws IOException {
+        boolean isCommands = next.value() instanceof Value.Batch;
+        records.append(isCommands ? next : new Record.Chosen(next.slot(), Value.NO_OP), Ballot.ZERO);
+        lastSlot = next.slot();
+        syncer.appended(storage, next.value().bytes());
+    }
+
+    /** {@return the last slot that was written} */
+    public long lastSlot() {
+        return lastSlot;
+    }
+
+    /** Appends further values, and records that all slots are chosen. */
+    public void finish(List<Value> ends) throws IOException {
+        for (Value value : ends) {
+            append(new Record.Chosen(lastSlot + 1, value));
+        }
+        if (lastSlot > 0) {
+            records.append(new Record.ChosenUpTo(lastSlot), Ballot.ZERO);
+        }
+    }
+
+    /**
+     * Marks the journal as trimmed up to the snapshot. Otherwise a state machine with its own database would ignore the
+     * snapshot, because it uses one only if the start of the log is missing.
+     */
+    public void trim() throws IOException {
+        storage.trim(founding.group(), snapshotSlot, 0, Long.MAX_VALUE);
+    }
+
+    /** Discards the snapshot unless it was committed. */
+    @Override
+    public void close() {
+        if (snapshot != null) {
+            snapshot.close();
+            snapshot = null;
+        }
+    }
+}

@@ -1,0 +1,37 @@
+package dev.multipaxos.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.operator.HostPositions.Replica;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests when idle replicas confirm the end of a group's log. */
+class GroupCursorTest {
+
+    private static Replica idle(int host, long slot) {
+        return new Replica(host, "", false, slot, 2);
+    }
+
+    private static Replica busy(int host, long slot) {
+        return new Replica(host, "", false, slot, 0);
+    }
+
+    @Test
+    void a_quorum_of_idle_replicas_at_one_slot_confirms_that_slot() {
+        assertThat(GroupCursor.idleSlot(List.of(idle(1, 4), idle(2, 7), idle(3, 7))))
+                .isEqualTo(7);
+        assertThat(GroupCursor.idleSlot(List.of(idle(1, 0), idle(3, 0)))).isZero();
+    }
+
+    @Test
+    void an_isolated_replica_confirms_nothing() {
+        assertThat(GroupCursor.idleSlot(List.of(idle(1, 4)))).isEqualTo(GroupCursor.UNCONFIRMED);
+        assertThat(GroupCursor.idleSlot(List.of(idle(1, 4), idle(2, 7)))).isEqualTo(GroupCursor.UNCONFIRMED);
+    }
+
+    @Test
+    void a_replica_that_has_voted_in_a_later_slot_does_not_count() {
+        assertThat(GroupCursor.idleSlot(List.of(idle(1, 4), busy(2, 4)))).isEqualTo(GroupCursor.UNCONFIRMED);
+    }
+}

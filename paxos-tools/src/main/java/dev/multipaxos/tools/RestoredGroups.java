@@ -1,0 +1,67 @@
+package dev.multipaxos.tools;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.operator.RestoredGroup;
+import dev.multipaxos.wire.PeerText;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+
+/** Prints what a restore or a recovery of hosts does with each group. */
+final class RestoredGroups {
+
+    private RestoredGroups() {}
+
+    /** {@return how much is restored, and up to which time} */
+    static String extent(Restoration restoration) {
+        List<RestoredGroup> groups = restoration.groups().stream()
+                .filter(group -> group.state() != RestoredGroup.State.LOST)
+                .toList();
+        String what = !restoration.isOfHosts()
+                ? "up to slot " + restoration.slot() + ", "
+                : groups.size() == 1
+                        ? name(groups.get(0)) + " up to slot " + restoration.slot() + ", "
+                        : groups.size() + " groups, up to ";
+        return what + restoration.time();
+    }
+
+    private static String name(RestoredGroup group) {
+        return "group " + PeerText.quoted(group.name());
+    }
+
+    /** Prints a line for each group that is not complete, the worst first. */
+    static void printProblems(Restoration restoration, Output output) {
+        restoration.groups().stream()
+                .filter(group -> group.state() != RestoredGroup.State.COMPLETE)
+                .sorted(Comparator.comparing(RestoredGroup::state).reversed().thenComparing(RestoredGroup::name))
+                .forEach(group -> output.line(name(group) + ": " + group.state() + ", " + group.remark()));
+    }
+
+    static void printConsistency(Restoration restoration, Output output) {
+        if (!restoration.isConsistent()) {
+            output.line("Each group is correct by itself, but the groups are from slightly different moments");
+        }
+    }
+
+    /** Adds the fields that describe the groups. They are omitted for nodes. */
+    static void write(JsonGenerator json, Restoration restoration) throws IOException {
+        if (!restoration.isOfHosts()) {
+            return;
+        }
+        json.writeBooleanField("consistent", restoration.isConsistent());
+        json.writeStringField("inconsistency", restoration.inconsistency());
+        json.writeArrayFieldStart("groups");
+        for (RestoredGroup group : restoration.groups()) {
+            json.writeStartObject();
+            json.writeStringField("name", group.name());
+            json.writeStringField("type", group.type());
+            json.writeStringField("state", group.state().name());
+            json.writeNumberField("slot", group.slot());
+            json.writeStringField("time", group.time().toString());
+            json.writeStringField("remark", group.remark());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+}

@@ -1,0 +1,246 @@
+package dev.multipaxos.testkit;
+
+import static dev.multipaxos.testkit.NewHosts.COUNTER;
+import static dev.multipaxos.testkit.NewHosts.LARGE;
+import static dev.multipaxos.testkit.NewHosts.RANGE;
+import static dev.multipaxos.testkit.NewHosts.STORED;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosGroup;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.operator.BackupKeys;
+import dev.multipaxos.operator.BackupOptions;
+import dev.multipaxos.operator.BackupReport;
+import dev.multipaxos.operator.BackupResult;
+import dev.multipaxos.operator.Operator;
+import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.operator.RestoredGroup;
+import dev.multipaxos.operator.RestoredGroup.State;
+import dev.multipaxos.transport.netty.HostClient;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests full backups of hosts and the recovery of hosts, with real threads, files and sockets. */
+class HostBackupTest {
+    private static final BackupKeys KEYS = new BackupKeys() {
+        @Override
+        public String current() {
+            return "k1";
+        }
+
+        @Override
+        public SecretKey key(String id) {
+            return new SecretKeySpec(new byte[32], "AES");
+        }
+    };
+
+    private final TemporaryDirectory directory;
+    private final Path file;
+    private final NewHosts old;
+    private final Operator operator;
+
+    HostBackupTest() throws IOException {
+        this.directory = TemporaryDirectory.create();
+        this.file = directory.resolve("full.paxos");
+        this.old = new NewHosts(directory.resolve("old"), 1, 2, 3).startAll();
+        this.operator = Operator.start(NettyTransport.tcp());
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        operator.close();
+        old.close();
+        directory.close();
+    }
+
+    private void create(GroupType<?, Long, Long> type, String name, long sum) {
+        old.get(1).create(type, name).thenCompose(group -> group.propose(sum)).join();
+    }
+
+    /** Creates a counter with one replica, and moves it to a host. */
+    private void createOnlyOn(int host, String name) {
+        PaxosGroup<?, Long, Long> group = old.get(1).create(COUNTER, name, 1).join();
+        IntPredicate hasIt = id -> old.get(id).group(COUNTER, name).status().isPresent();
+        Cluster.await(() -> IntStream.of(1, 2, 3).anyMatch(hasIt));
+        int from = IntStream.of(1, 2, 3).filter(hasIt).findFirst().orElseThrow();
+        if (from != host) {
+            group.move(from, host).join();
+        }
+    }
+
+    @Test
+    void an_encrypted_backup_with_a_host_down_restores_every_kind_of_group_on_other_hosts() throws IOException {
+        create(COUNTER, "plain", 1);
+        create(STORED, "stored", 2);
+        create(LARGE, "large", 3);
+        create(COUNTER, "again", 100);
+        old.get(1).remove("again").join();
+        create(COUNTER, "again", 4);
+        create(COUNTER, "removed", 100);
+        old.get(1).remove("removed").join();
+        create(COUNTER, "rebuilt", 5);
+        old.get(1).group(COUNTER, "rebuilt").move(2, 2).join();
+        old.get(1).create(COUNTER, "empty").join();
+        old.stop(3);
+
+        BackupResult result =
+                operator.backUp(old.addresses(), file, BackupOptions.defaults().withKeys(KEYS));
+
+        assertThat(result.groups()).hasSize(6);
+        assertThat(Files.readString(file, StandardCharsets.ISO_8859_1)).doesNotContain("rebuilt");
+        assertThat(BackupReport.verify(file, KEYS).problems()).isEmpty();
+        assertThat(BackupReport.verify(file, null).problems()).isEmpty();
+        assertThatThrownBy(() -> Restoration.ofBackup(file)).hasMessageContaining("encrypted with key 'k1'");
+        Map<String, Long> sums =
+                Map.of("plain", 1L, "stored", 2L, "large", 3L, "again", 4L, "rebuilt", 5L, "empty", 0L);
+        try (NewHosts fresh = new NewHosts(directory.resolve("new"), 11, 12, 13, 14);
+                HostClient client = fresh.client()) {
+            fresh.restore(Restoration.ofEncryptedBackup(file, KEYS).withoutSessions());
+            assertThat(fresh.sums()).isEqualTo(sums);
+            for (String name : sums.keySet()) {
+                assertThat(client.group(name, Codec.int64(), Codec.int64())
+                                .propose(10L)
+                                .join())
+                        .isEqualTo(requireNonNull(sums.get(name)) + 10);
+            }
+        }
+
+        for (String name : List.of("large", "stored", "empty")) {
+            try (Restoration one = Restoration.ofEncryptedBackup(file, KEYS).onlyGroup(name, name + " copy")) {
+                if (name.equals("large")) {
+                    assertThatThrownBy(() -> one.restoreInto(operator, old.addresses()))
+                            .hasMessageContaining("hosts [3] did not receive its data");
+                    old.start(3);
+                }
+                one.restoreInto(operator, old.addresses());
+            }
+            assertThat(old.sums()).containsEntry(name + " copy", sums.get(name));
+        }
+
+        Path single = directory.resolve("single.paxos");
+        operator.group("stored").backUp(old.addresses(), single, BackupOptions.defaults());
+        assertThat(Files.readString(single, StandardCharsets.ISO_8859_1)).doesNotContain("rebuilt");
+        try (NewHosts fresh = new NewHosts(directory.resolve("one"), 7)) {
+            fresh.restore(Restoration.ofBackup(single).onlyGroup("stored", "copy"));
+            assertThat(fresh.sums()).isEqualTo(Map.of("copy", 2L));
+        }
+        assertThatThrownBy(() -> operator.group("removed")
+                        .backUp(old.addresses(), new ByteArrayOutputStream(), BackupOptions.defaults()))
+                .hasMessageContaining("there is no group \"removed\"");
+    }
+
+    @Test
+    void a_group_without_a_running_replica_fails_the_backup_by_name() throws IOException {
+        create(COUNTER, "healthy", 1);
+        createOnlyOn(3, "lonely");
+        old.stop(3);
+        Operator impatient = operator.withTimeouts(Duration.ofSeconds(2), Duration.ofSeconds(30));
+
+        assertThatThrownBy(() -> impatient.backUp(
+                        old.addresses(), file, BackupOptions.defaults().withStaleAllowed(true)))
+                .isInstanceOf(PaxosException.Unavailable.class)
+                .hasMessageContaining("group \"lonely\": ");
+        assertThat(file).doesNotExist();
+    }
+
+    /** One client increments the groups in turn, so at any moment the sums descend, and differ by at most one. */
+    @Test
+    void a_backup_of_ranges_under_load_has_the_state_of_one_moment() throws Exception {
+        int count = 8;
+        List<PaxosGroup<?, Long, Long>> groups = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            groups.add(old.get(1).create(RANGE, "r" + i).join());
+        }
+        AtomicBoolean stops = new AtomicBoolean();
+        AtomicLong rounds = new AtomicLong();
+        FutureTask<Boolean> load = new FutureTask<>(() -> {
+            while (!stops.get()) {
+                groups.forEach(group -> group.propose(1L).join());
+                rounds.incrementAndGet();
+            }
+            return true;
+        });
+        new Thread(load).start();
+        long before;
+        try {
+            Cluster.await(() -> rounds.get() > 2);
+            before = rounds.get();
+            assertThat(operator.backUp(old.addresses(), file, BackupOptions.defaults())
+                            .isConsistent())
+                    .isTrue();
+        } finally {
+            stops.set(true);
+            load.get();
+        }
+
+        try (NewHosts fresh = new NewHosts(directory.resolve("new"), 1)) {
+            List<Long> sums =
+                    List.copyOf(fresh.restore(Restoration.ofBackup(file)).sums().values());
+            assertThat(sums).hasSize(count).isSortedAccordingTo(Comparator.reverseOrder());
+            assertThat(sums.get(count - 1)).isGreaterThanOrEqualTo(before).isGreaterThanOrEqualTo(sums.get(0) - 1);
+        }
+        try (Restoration one = Restoration.ofBackup(file).onlyGroup("r1");
+                NewHosts fresh = new NewHosts(directory.resolve("part"), 1)) {
+            assertThatThrownBy(() -> one.restore(1, fresh.membership(), "part", fresh.storage(1)))
+                    .hasMessageContaining("Transactions may be applied in part");
+        }
+    }
+
+    @Test
+    void a_recovery_takes_each_group_from_its_best_replica_and_names_the_lost_groups() throws IOException {
+        create(COUNTER, "shared", 1);
+        createOnlyOn(3, "lost");
+        createOnlyOn(1, "own");
+        old.get(1).group(COUNTER, "own").propose(7L).join();
+        old.stop(1);
+        old.get(2)
+                .create(COUNTER, "late")
+                .thenCompose(group -> group.propose(5L))
+                .join();
+        old.get(2).group(COUNTER, "shared").propose(1L).join();
+        old.close();
+
+        try (Restoration recovery = Restoration.ofSurvivingHosts(List.of(old.storage(1), old.storage(2)));
+                NewHosts fresh = new NewHosts(directory.resolve("new"), 1, 2)) {
+            assertThat(recovery.groups())
+                    .filteredOn(group -> group.state() == State.LOST)
+                    .extracting(RestoredGroup::name, RestoredGroup::remark)
+                    .containsExactly(tuple("lost", "no replica survived; it was on hosts [3]"));
+            assertThatThrownBy(() -> recovery.restore(1, fresh.membership(), "test", fresh.storage(1)))
+                    .hasMessageContaining("group \"lost\"");
+
+            assertThat(fresh.restore(recovery.allowIncomplete()).sums())
+                    .isEqualTo(Map.of("shared", 2L, "own", 7L, "late", 5L));
+        }
+        try (Restoration stale = Restoration.ofSurvivor(old.storage(1))) {
+            assertThat(stale.groups())
+                    .filteredOn(group -> group.name().equals("shared"))
+                    .extracting(RestoredGroup::state)
+                    .containsExactly(State.UNCONFIRMED);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package dev.multipaxos.testkit.sim;
+
+import java.util.List;
+
+/** Bugs in the backup and restore of hosts. Each violates a rule of decision 61. */
+final class BackupMutants {
+    private static final String BACKUP = "testkit.HostBackupTest.";
+    private static final String RESTORE = "testkit.HostRestoreTest.";
+
+    private BackupMutants() {}
+
+    private static Mutant operator(String type, String name, String breaks, String original, String replacement) {
+        String file = "paxos-core/src/main/java/dev/multipaxos/operator/" + type + ".java";
+        return new Mutant(name, breaks, file, original, replacement, "", "");
+    }
+
+    static List<Mutant> all() {
+        return List.of(
+                operator(
+                                "GroupCursor",
+                                "IDLE_MINORITY_CONFIRMS",
+                                "one idle replica confirms the end of a group's log",
+                                "agreeing >= one.idleQuorum()",
+                                "agreeing >= 1")
+                        .foundBy("operator.GroupCursorTest.an_isolated_replica_confirms_nothing"),
+                Mutant.runtime(
+                                "host/backup/PositionReport",
+                                "VOTER_REPORTS_IDLE",
+                                "a replica with a vote after its chosen slots reports that it is idle",
+                                "replica.top() <= replica.chosenUpTo()",
+                                "true")
+                        .foundBy("runtime.host.backup.PositionReportTest.a_replica_with_a_later_vote_is_not_idle"),
+                Mutant.runtime(
+                                "host/journal/LogTail",
+                                "BACKUP_GETS_AN_OLD_VOTE",
+                                "a continuous backup receives a slot's first vote instead of its last",
+                                "latest.put(",
+                                "latest.putIfAbsent(")
+                        .foundBy("runtime.host.journal.LogTailTest.the_last_vote_in_a_slot_replaces_an_earlier_vote"),
+                operator(
+                                "ConsistentCut",
+                                "CUT_OF_CHANGING_GROUPS",
+                                "a backup counts as consistent although the groups changed between two rounds",
+                                "after.equals(before)",
+                                "true")
+                        .foundBy("operator.ConsistentCutTest.rounds_that_keep_changing_give_no_cut"),
+                operator(
+                                "BackupScan",
+                                "GAP_COUNTS_AS_COMPLETE",
+                                "a time within a gap of a group's log is restored without complaint",
+                                "group != null && group.isCutOff ?",
+                                "false ?")
+                        .foundBy(
+                                "testkit.HostFollowTest.a_backup_that_resumes_after_a_compaction_continues_from_a_snapshot_and_refuses_times_in_the_gap"),
+                operator(
+                                "HostRestore",
+                                "DIFFERENT_RESTORES_MIX",
+                                "hosts that were restored from different data form one cluster",
+                                "target.id(fingerprint(restored, catalog, target))",
+                                "target.id(\"\")")
+                        .foundBy(RESTORE + "hosts_that_are_restored_from_different_data_belong_to_different_clusters"),
+                operator(
+                                "HostRestore",
+                                "CATALOG_BEFORE_GROUPS",
+                                "a host starts from a restore that wrote the catalog but not the groups",
+                                "writeGroups(target, record, catalog, journal);",
+                                "catalog.write(journal.catalog(), record); writeGroups(target, record, catalog, journal);")
+                        .foundBy(RESTORE + "a_host_does_not_start_from_a_restore_that_failed_at_any_step"),
+                Mutant.runtime(
+                                "host/GroupReconciler",
+                                "RESTORED_GROUP_VOTES_EARLY",
+                                "a restored group opens before its host's storage id is bound",
+                                "host.catalog().host(host.self()) != null",
+                                "true")
+                        .foundBy(RESTORE + "restored_groups_do_not_open_before_all_hosts_have_met"),
+                Mutant.runtime(
+                                "host/GroupReconciler",
+                                "UNSEEDED_GROUP_OPENS",
+                                "a group that is being restored opens before its data has arrived",
+                                "return slot > 0",
+                                "return false")
+                        .foundBy(
+                                RESTORE
+                                        + "a_group_that_is_restored_into_a_running_cluster_serves_nothing_until_it_has_its_data"),
+                operator(
+                                "HostRestore",
+                                "LOST_GROUP_IS_EMPTIED",
+                                "a group without a surviving replica is recovered as an empty group",
+                                "group.report().state() != State.LOST",
+                                "true")
+                        .foundBy(BACKUP
+                                + "a_recovery_takes_each_group_from_its_best_replica_and_names_the_lost_groups"));
+    }
+}
