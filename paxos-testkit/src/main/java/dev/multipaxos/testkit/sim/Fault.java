@@ -104,9 +104,11 @@ public enum Fault {
      * Nodes join, and members are added, removed and replaced. On hosts, new hosts join, and the groups are spread over them. This is not a failure.
      */
     NEW_MEMBERS,
-    /** The last initial member is a witness. This is not a failure. */
+    /** The last initial member or host is a witness. This is not a failure. */
     WITNESS,
-    /** Members have zones, and quorums count zones. This is not a failure. */
+    /**
+     * Members have zones, and quorums count zones. On hosts, the zones determine where replicas are placed. This is not a failure.
+     */
     ZONES,
     /**
      * A member or a joining node is started with a state machine store that belongs to another cluster. The other
@@ -131,8 +133,12 @@ public enum Fault {
     STOPPED_GROUP,
     /** A group is removed, and is later created again with the same name. Only for hosts. */
     REMOVE_GROUP,
-    /** A group's replica is moved to another host, or is deleted and rebuilt on its host. Only for hosts. */
+    /**
+     * A group's replica is moved to another host, or is deleted and rebuilt on its host. Some moves are cancelled. Only for hosts.
+     */
     MOVE_GROUP,
+    /** A group's number of replicas is changed. Only for hosts. */
+    RESIZE_GROUP,
     /** A host is retired, and its replicas move to other hosts. Only for hosts. */
     RETIRE_HOST;
 
@@ -144,7 +150,7 @@ public enum Fault {
     /** {@return whether this fault does not exist for hosts} */
     boolean needsNodes() {
         return switch (this) {
-            case LEADER_UNTOLD, LATE_GRANTS, LATE_VOTER, WIPED_DISK, OLD_DISK, TWIN, UPGRADES, WITNESS, ZONES -> true;
+            case LEADER_UNTOLD, LATE_GRANTS, LATE_VOTER, WIPED_DISK, OLD_DISK, TWIN, UPGRADES -> true;
             default -> isForeign();
         };
     }

@@ -15,9 +15,15 @@ import java.util.stream.Stream;
 @SuppressWarnings("FutureReturnValueIgnored") // A change may fail, and the checks do not depend on its outcome.
 final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
 
-    /** The faults that are properties of a disk, clock or thread. All other faults are injected at a point in time. */
-    private static final List<Fault> PROPERTIES =
-            List.of(Fault.DRIFT, Fault.SHORT_WRITE, Fault.REORDERED_NAMES, Fault.SLOW_DISK, Fault.SLOW_STATE_MACHINE);
+    /** The faults that are properties of a host or its hardware. All other faults are injected at a point in time. */
+    private static final List<Fault> PROPERTIES = List.of(
+            Fault.DRIFT,
+            Fault.SHORT_WRITE,
+            Fault.REORDERED_NAMES,
+            Fault.SLOW_DISK,
+            Fault.SLOW_STATE_MACHINE,
+            Fault.WITNESS,
+            Fault.ZONES);
 
     private static final List<Fault> SCHEDULED_FAULTS = Arrays.stream(Fault.values())
             .filter(fault -> !PROPERTIES.contains(fault))
@@ -70,7 +76,14 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
             case PARTITION -> partition(host);
             case ROT, LOST_WRITE, MISDIRECTED_WRITE -> damage(fault, world.host(swarm.lossyHost()));
             case CLOSED_CONNECTIONS -> network.closeConnectionsTo(host.id);
-            case STALLED_THREAD, STOPPED_GROUP, REMOVE_GROUP, MOVE_GROUP, HAND_OVER, NEW_MEMBERS, RETIRE_HOST -> {
+            case STALLED_THREAD,
+                    STOPPED_GROUP,
+                    REMOVE_GROUP,
+                    MOVE_GROUP,
+                    RESIZE_GROUP,
+                    HAND_OVER,
+                    NEW_MEMBERS,
+                    RETIRE_HOST -> {
                 List<H> running = world.up().stream()
                         .filter(one -> one.pausedUntil() <= world.now())
                         .toList();
@@ -90,7 +103,14 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
             case STOPPED_GROUP ->
                 Stream.ofNullable(GroupMachine.of(at.running(name))).forEach(machine -> machine.throwsNext = true);
             case REMOVE_GROUP -> at.calls().remove(name, false).thenAccept(world.witness::removed);
-            case MOVE_GROUP -> move(at, other);
+            case MOVE_GROUP -> {
+                move(at, other);
+                mayCancel(at);
+            }
+            case RESIZE_GROUP -> {
+                resize(at);
+                mayCancel(at);
+            }
             case HAND_OVER -> at.calls().prefer(name, other);
             case NEW_MEMBERS -> grow(at);
             case RETIRE_HOST -> retire(at, other);
@@ -137,6 +157,35 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
             at.calls().move(name, rebuilt, rebuilt);
         } else {
             at.calls().move(name, any(entry.hosts()), any(free).id);
+        }
+    }
+
+    private void resize(H at) {
+        GroupEntry entry = at.runtime().catalog().group(name);
+        int replicas = swarm.replicas(random());
+        if (entry != null && entry.wanted() != replicas) {
+            at.calls()
+                    .setReplicas(name, replicas)
+                    .thenRun(() -> world.observer().hit(Situation.GROUP_RESIZED));
+        }
+    }
+
+    /** Sometimes cancels the move that has just been requested, at any stage of that move. */
+    private void mayCancel(H at) {
+        String moving = name;
+        if (random().nextInt(3) == 0) {
+            world.at(world.now() + duration() / 4, Event.Kind.FAULT, at, at.life(), 0, () -> {
+                if (!world.isCalm()) {
+                    at.calls().cancelMove(moving).thenAccept(this::onCancelled);
+                    at.mailArrived();
+                }
+            });
+        }
+    }
+
+    private void onCancelled(boolean wasMoving) {
+        if (wasMoving) {
+            world.observer().hit(Situation.MOVE_CANCELLED);
         }
     }
 

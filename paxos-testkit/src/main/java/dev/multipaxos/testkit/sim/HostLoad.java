@@ -17,7 +17,7 @@ final class HostLoad {
     private static final int ROUNDS_PER_SECOND = 100;
     private static final int ROUNDS_PER_BURST = 25;
     private static final int BURST_GROUPS_MAX = 256;
-    private static final int REPLICAS_MAX = 5;
+
     private static final Duration DEADLINE = Duration.ofSeconds(1);
 
     private final SimulatedHosts<?> world;
@@ -60,10 +60,7 @@ final class HostLoad {
     }
 
     private CompletableFuture<Integer> create(SimulatedHost at, String name) {
-        int most = Math.min(REPLICAS_MAX, swarm.hosts());
-        int replicas = random.nextInt(4) > 0
-                ? Math.min(HostSwarm.REPLICAS, most)
-                : random.nextInt(swarm.losesData() ? HostSwarm.REPLICAS : 1, most + 1);
+        int replicas = random.nextInt(4) > 0 ? Math.min(HostSwarm.REPLICAS, swarm.hosts()) : swarm.replicas(random);
         return at.calls().create(world.typeFor(at, name, random), name, replicas);
     }
 

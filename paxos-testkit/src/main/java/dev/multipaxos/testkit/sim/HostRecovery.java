@@ -86,6 +86,13 @@ final class HostRecovery {
         return Duration.ofNanos(micros * 1_000);
     }
 
+    /** {@return the hosts on which a group has a state machine} */
+    private List<Integer> fullHosts(GroupEntry group) {
+        return group.hosts().stream()
+                .filter(host -> !world.witnesses.contains(host))
+                .toList();
+    }
+
     private List<GroupEntry> groups() {
         return world.catalog().groups().stream()
                 .filter(group -> !group.ending())
@@ -137,7 +144,9 @@ final class HostRecovery {
                 }
                 int leader = world.leader(group.name());
                 for (Placement one : group.placements()) {
-                    if (world.host(one.host()).isUp() && (proposesImmediately || one.host() == leader)) {
+                    if (world.host(one.host()).isUp()
+                            && !world.witnesses.contains(one.host())
+                            && (proposesImmediately || one.host() == leader)) {
                         calls.compute(
                                 List.of(id, one.host()),
                                 (key, call) -> call != null && !call.isDone()
@@ -172,6 +181,11 @@ final class HostRecovery {
                 "all hosts have joined or left",
                 SimulatedHosts.TIMEOUT,
                 () -> world.catalog().moves() == 0 && world.up().stream().allMatch(this::isSettled));
+        for (GroupEntry group : groups()) {
+            Checks.check(
+                    group.hosts().size() == group.wanted(),
+                    () -> "replicas: a group has settled at another size than it wants: " + group);
+        }
     }
 
     private boolean isSettled(SimulatedHost host) {
@@ -237,7 +251,7 @@ final class HostRecovery {
         boolean isKnownToAll() {
             int leader = world.leader(group.name());
             return leader != 0
-                    && group.hosts().stream()
+                    && fullHosts(group).stream()
                             .map(id -> world.host(id).running(group.name()))
                             .allMatch(open -> open != null
                                     && Placement.hostOf(open.node().replica().leader()) == leader
@@ -279,7 +293,7 @@ final class HostRecovery {
     private List<CompletableFuture<Long>> callAll() {
         List<CompletableFuture<Long>> calls = new ArrayList<>();
         for (GroupEntry group : groups()) {
-            for (int host : group.hosts()) {
+            for (int host : fullHosts(group)) {
                 calls.add(world.read(host, group.name(), world.timing.callDeadline()));
                 calls.add(world.propose(host, group.name()));
             }
@@ -323,7 +337,10 @@ final class HostRecovery {
      */
     void checkJournalsAreShort() {
         List<? extends SimulatedHost> hosts = world.up();
-        SimulatedHost first = hosts.get(0);
+        SimulatedHost first = hosts.stream()
+                .filter(host -> !world.witnesses.contains(host.id))
+                .findFirst()
+                .orElseThrow();
         world.await(first.calls().create(world.fillerType(first), FILLER, hosts.size()));
 
         world.await(

@@ -37,10 +37,16 @@ record HostSwarm(
     /** The fewest replicas with which a group survives the loss of one disk. */
     static final int REPLICAS = 3;
 
+    private static final int REPLICAS_MAX = 5;
     private static final int FEW_GROUPS = 6;
     private static final int HOSTS_JOINING = 2;
-    private static final List<Fault> CHANGES =
-            List.of(Fault.REMOVE_GROUP, Fault.MOVE_GROUP, Fault.RETIRE_HOST, Fault.NEW_MEMBERS, Fault.HAND_OVER);
+    private static final List<Fault> CHANGES = List.of(
+            Fault.REMOVE_GROUP,
+            Fault.MOVE_GROUP,
+            Fault.RESIZE_GROUP,
+            Fault.RETIRE_HOST,
+            Fault.NEW_MEMBERS,
+            Fault.HAND_OVER);
 
     static HostSwarm draw(SplittableRandom random, SimulationConfig config) {
         int hosts =
@@ -78,6 +84,21 @@ record HostSwarm(
     /** {@return the number of hosts, including retired ones, up to which new hosts join while faults are injected} */
     int hostsMax() {
         return hosts == 1 ? 1 : hosts + HOSTS_JOINING; // A lone initial host would have to be restarted first.
+    }
+
+    /** {@return whether a host is a witness} */
+    boolean isWitness(int host) {
+        return has(Fault.WITNESS) && hosts >= REPLICAS && host == hosts;
+    }
+
+    /** {@return the zone of a host, or an empty string if there are no zones} */
+    String zone(int host) {
+        return has(Fault.ZONES) ? "zone-" + host % REPLICAS : "";
+    }
+
+    /** {@return a random number of replicas with which a group survives the faults of this run} */
+    int replicas(SplittableRandom random) {
+        return random.nextInt(losesData() ? REPLICAS : 1, Math.min(REPLICAS_MAX, hosts) + 1);
     }
 
     /** {@return whether the disk of {@link #lossyHost} may be corrupted, so that every group needs three replicas} */

@@ -142,9 +142,15 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
 
     // ---- faults
 
-    /** Selects the faults of the disks, clocks and threads of the hosts that are created from now on. */
-    final void follow(Scenario chosen) {
+    /** Selects the zones and roles of the hosts that are created from now on, and the faults of their hardware. */
+    final void follow(HostSwarm chosen) {
         scenario = chosen;
+        for (int id = 1; id <= observer.nodes(); id++) {
+            zones.put(id, chosen.zone(id));
+            if (chosen.isWitness(id)) {
+                witnesses.add(id);
+            }
+        }
     }
 
     final @Nullable Scenario scenario() {

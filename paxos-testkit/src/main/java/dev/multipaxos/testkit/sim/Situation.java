@@ -224,6 +224,10 @@ public enum Situation {
     MANY_GROUPS_BUSY,
     /** A host opened a replica that a move had assigned to it. */
     GROUP_MOVED,
+    /** A move or a change of the number of replicas was cancelled while it was in progress. */
+    MOVE_CANCELLED,
+    /** A change of a group's number of replicas was completed. */
+    GROUP_RESIZED,
     /** A host opened a group that has the name of a removed group. */
     GROUP_CREATED_AGAIN,
     /** A retired host was removed from the cluster, and stopped. */

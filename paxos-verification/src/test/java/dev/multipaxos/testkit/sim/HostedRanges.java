@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 final class HostedRanges implements World {
 
     private static final int SECONDS = 8;
-    private static final SimulationConfig CONFIG = SimulationConfig.parse("groups=1,faults=-DRIFT-CLOCK_JUMP");
+    private static final SimulationConfig CONFIG = SimulationConfig.parse("groups=1,faults=-DRIFT-CLOCK_JUMP-WITNESS");
     private static final Duration DEADLINE = Duration.ofSeconds(3);
 
     /**
