@@ -56,7 +56,7 @@ final class HostLoad {
     }
 
     void createAll() {
-        names.stream().map(name -> create(any(world.up()), name)).toList().forEach(world::await);
+        names.stream().map(name -> create(any(world.up()), name)).toList().forEach(world::awaitSuccess);
     }
 
     private CompletableFuture<Integer> create(SimulatedHost at, String name) {

@@ -2,6 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -169,7 +169,7 @@ final class HostRecovery {
                         "a host joins",
                         SimulatedHosts.TIMEOUT,
                         () -> heir.runtime().catalog().host(heir.id) != null);
-                world.await(world.retire(heir, host.id));
+                world.awaitSuccess(world.retire(heir, host.id));
             }
         }
         world.await(
@@ -210,27 +210,32 @@ final class HostRecovery {
     void checkAllQuiescent() {
         List<Settling> waiting =
                 new ArrayList<>(groups().stream().map(Settling::new).toList());
-        world.await(
-                "all members have caught up, and all groups are quiescent and silent", SimulatedHosts.TIMEOUT, () -> {
-                    Set<String> awake = new HashSet<>();
-                    world.up()
-                            .forEach(host -> host.runtime().groups().stream()
-                                    .map(HostedGroup::status)
-                                    .filter(status -> status.state() != GroupStatus.State.RESTING)
-                                    .forEach(status -> awake.add(status.name())));
-                    List<Settling> resting = waiting.stream()
-                            .filter(one -> !awake.contains(one.group.name()) && one.isKnownToAll())
-                            .toList();
-                    if (!resting.isEmpty()) {
-                        resting.forEach(one -> one.frames = one.checker.frames());
-                        world.pass(world.elections(4));
-                        waiting.removeAll(resting.stream()
-                                .filter(one -> one.frames == one.checker.frames())
-                                .collect(Collectors.toSet()));
-                    }
-                    waiting.removeIf(one -> one.checker.timers() >= one.timers + PERIODIC_TIMERS);
-                    return waiting.isEmpty();
-                });
+        // A clock that jumps ahead looks like an outage. After repeated outages, a leader keeps advancing log time
+        // until the sessions of dead clients have expired.
+        Scenario scenario = world.scenario();
+        boolean hadOutages = scenario != null && scenario.has(Fault.CLOCK_JUMP);
+        Duration limit =
+                SimulatedHosts.TIMEOUT.plus(hadOutages ? onSlowestClock(Timing.SESSION_TIMEOUT) : Duration.ZERO);
+        world.await("all members have caught up, and all groups are quiescent and silent", limit, () -> {
+            Set<String> awake = new HashSet<>();
+            world.up()
+                    .forEach(host -> host.runtime().groups().stream()
+                            .map(HostedGroup::status)
+                            .filter(status -> status.state() != GroupStatus.State.RESTING)
+                            .forEach(status -> awake.add(status.name())));
+            List<Settling> resting = waiting.stream()
+                    .filter(one -> !awake.contains(one.group.name()) && one.isKnownToAll())
+                    .toList();
+            if (!resting.isEmpty()) {
+                resting.forEach(one -> one.frames = one.checker.frames());
+                world.pass(world.elections(4));
+                waiting.removeAll(resting.stream()
+                        .filter(one -> one.frames == one.checker.frames())
+                        .collect(Collectors.toSet()));
+            }
+            waiting.removeIf(one -> one.checker.timers() >= one.timers + PERIODIC_TIMERS);
+            return waiting.isEmpty();
+        });
     }
 
     /** A group that is expected to become quiescent. */
@@ -268,7 +273,7 @@ final class HostRecovery {
 
     /** Checks that a read and a command succeed at every member of every group, when all calls are made at once. */
     void checkAllServe() {
-        callAll().forEach(this::awaitSuccess);
+        callAll().forEach(world::awaitSuccess);
         awaitNoCalls();
     }
 
@@ -286,7 +291,7 @@ final class HostRecovery {
                 "all calls to healthy groups complete",
                 elections(HEALED_ELECTIONS),
                 () -> calls.stream().allMatch(CompletableFuture::isDone));
-        calls.forEach(this::awaitSuccess);
+        calls.forEach(world::awaitSuccess);
         awaitNoCalls();
     }
 
@@ -299,14 +304,6 @@ final class HostRecovery {
             }
         }
         return calls;
-    }
-
-    private void awaitSuccess(CompletableFuture<?> call) {
-        try {
-            world.await(call);
-        } catch (CompletionException e) {
-            throw new AssertionError("liveness: a call fails without a fault: " + e.getCause() + "\n" + world, e);
-        }
     }
 
     /** Cuts the power of all hosts that have intact disks, and checks that the groups resume from their journals. */
@@ -341,7 +338,7 @@ final class HostRecovery {
                 .filter(host -> !world.witnesses.contains(host.id))
                 .findFirst()
                 .orElseThrow();
-        world.await(first.calls().create(world.fillerType(first), FILLER, hosts.size()));
+        world.awaitSuccess(first.calls().create(world.fillerType(first), FILLER, hosts.size()));
 
         world.await(
                 "no log is kept for a transfer",
@@ -349,9 +346,17 @@ final class HostRecovery {
                 () -> hosts.stream().noneMatch(HostRecovery::keepsLogInPlace));
         Map<SimulatedHost, List<String>> old = new LinkedHashMap<>();
         hosts.forEach(host -> old.put(host, host.segments()));
+        long copied = 0;
         for (long written = 0; !old.isEmpty(); written += world.segmentBytes) {
+            // Each byte of a log that compaction has copied postpones the next compaction by four bytes.
+            copied = Math.max(
+                    copied,
+                    old.keySet().stream()
+                            .mapToLong(SimulatedHost::copiedBytes)
+                            .max()
+                            .orElse(0));
             Checks.check(
-                    written < 4 * world.retention.snapshotEveryBytes() + 12L * world.segmentBytes,
+                    written < 4 * (world.retention.snapshotEveryBytes() + copied) + 12L * world.segmentBytes,
                     () -> "compaction: old segments are not deleted: " + old + " " + world);
             world.write(first.id, FILLER, 1);
             old.entrySet().removeIf(one -> one.getKey().segments().stream().noneMatch(one.getValue()::contains));

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Wraps the real storage of a host, and reports each record to the checker of its group when it becomes durable. */
@@ -21,12 +22,17 @@ final class ObservedHostStorage extends PassingStorage {
 
     private final DurableStorage storage;
     private final IntFunction<HostInvariantChecker.@Nullable Part> parts;
-    private final Runnable onCompaction;
+    private final LongConsumer onCompaction;
     private final List<Written> unsynced = new ArrayList<>();
 
-    /** Wraps a storage. {@code parts} returns the owner of the records that have a given group number. */
+    /**
+     * Wraps a storage.
+     *
+     * @param parts returns the owner of the records that have a given group number
+     * @param onCompaction receives the journal's growth during a compaction that has copied logs, and 0 for any other compaction
+     */
     ObservedHostStorage(
-            DurableStorage storage, IntFunction<HostInvariantChecker.@Nullable Part> parts, Runnable onCompaction) {
+            DurableStorage storage, IntFunction<HostInvariantChecker.@Nullable Part> parts, LongConsumer onCompaction) {
         super(storage);
         this.storage = storage;
         this.parts = parts;
@@ -115,7 +121,11 @@ final class ObservedHostStorage extends PassingStorage {
         storage.trimGroups(trims, keepBytes);
         reportSynced(false);
         if (trims.stream().anyMatch(trim -> trim.upTo() != GroupTrim.GONE)) {
-            onCompaction.run();
+            onCompaction.accept(trims.stream()
+                    .filter(trim -> trim.copiedFrom() > 0)
+                    .mapToLong(trim -> durablePosition() - trim.copiedFrom())
+                    .max()
+                    .orElse(0));
         }
     }
 

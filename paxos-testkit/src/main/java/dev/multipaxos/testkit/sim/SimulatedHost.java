@@ -49,6 +49,7 @@ abstract class SimulatedHost extends SimulatedProcess {
     private @Nullable SimulatedTransport transport;
     private int life;
     private int starts;
+    private long copiedBytes;
     private long pausedUntil;
     private boolean hadDiskFailure; // This is reset at each restart.
     private boolean isGone;
@@ -239,7 +240,7 @@ abstract class SimulatedHost extends SimulatedProcess {
                 joinConfig == null ? world.founders() : Membership.of(List.of()),
                 joinConfig,
                 "any:1",
-                new ObservedHostStorage(files, this::part, world::onCompaction),
+                new ObservedHostStorage(files, this::part, this::onCompaction),
                 transport(),
                 world.timing,
                 world.limits,
@@ -251,6 +252,18 @@ abstract class SimulatedHost extends SimulatedProcess {
                 null,
                 world.zones.getOrDefault(id, ""),
                 world.witnesses.contains(id));
+    }
+
+    private void onCompaction(long copied) {
+        copiedBytes = copied;
+        if (world.isInjecting()) {
+            world.observer().hit(Situation.JOURNAL_COMPACTED);
+        }
+    }
+
+    /** {@return an upper bound on the bytes of logs that the last compaction of the journal has copied} */
+    final long copiedBytes() {
+        return copiedBytes;
     }
 
     private HostInvariantChecker.@Nullable Part part(int number) {

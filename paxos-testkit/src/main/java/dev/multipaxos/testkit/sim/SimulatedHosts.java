@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -187,12 +188,6 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
         });
     }
 
-    final void onCompaction() {
-        if (isInjecting()) {
-            observer.hit(Situation.JOURNAL_COMPACTED);
-        }
-    }
-
     final void note(String what) {
         observer.world(() -> what);
     }
@@ -232,6 +227,15 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
     <T> T await(CompletableFuture<T> call) {
         await("a call completes", TIMEOUT, call::isDone);
         return call.join();
+    }
+
+    /** Waits for a call that is made while no faults are injected. */
+    void awaitSuccess(CompletableFuture<?> call) {
+        try {
+            await(call);
+        } catch (CompletionException e) {
+            throw new AssertionError("liveness: a call fails without a fault: " + e.getCause() + "\n" + this, e);
+        }
     }
 
     void awaitQuiescence() {
