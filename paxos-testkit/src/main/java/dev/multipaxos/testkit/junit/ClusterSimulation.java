@@ -51,7 +51,8 @@ public final class ClusterSimulation {
     }
 
     /**
-     * Simulates hosts that run many groups, instead of one group of standalone nodes. See {@link SimulationConfig#withGroups}.
+     * Simulates hosts that run many groups, instead of one group of standalone nodes. See {@link
+     * SimulationConfig#withGroups}.
      *
      * @param fewest the minimum number of groups, at least 1
      * @param most the maximum number of groups, at most 10,000

@@ -51,7 +51,8 @@ public @interface ClusterTest {
 
     /**
      * {@return the number of events in each run while faults are enabled; after these events, the faults are
-     * repaired and the cluster must make progress} With {@link ClusterSimulation#groups}, it is the number of simulated milliseconds.
+     * repaired and the cluster must make progress} With {@link ClusterSimulation#groups}, it is the number of simulated
+     * milliseconds.
      */
     long events() default 5_000;
 

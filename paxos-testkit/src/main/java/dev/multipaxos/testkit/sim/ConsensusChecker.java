@@ -468,7 +468,8 @@ final class ConsensusChecker {
     }
 
     /**
-     * Extends the chosen prefix by the slots that have durable votes from a phase-2 quorum. This method replaces {@link #executes} where the values that the members execute cannot be observed.
+     * Extends the chosen prefix by the slots that have durable votes from a phase-2 quorum. This method replaces {@link
+     * #executes} where the values that the members execute cannot be observed.
      */
     void countVotes() {
         while (executed < slots.size()) {

@@ -74,7 +74,8 @@ public final class Coverage {
     }
 
     /**
-     * {@return the names of the coverage points that were never reached, with faults listed before situations} Standalone nodes and hosts have different coverage points.
+     * {@return the names of the coverage points that were never reached, with faults listed before situations}
+     * Standalone nodes and hosts have different coverage points.
      */
     public List<String> missing() {
         List<String> missing = new ArrayList<>();

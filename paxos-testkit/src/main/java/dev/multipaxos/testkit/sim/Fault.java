@@ -101,13 +101,15 @@ public enum Fault {
     /** The leader periodically transfers leadership to another member. On hosts, a preferred leader is set. */
     HAND_OVER,
     /**
-     * Nodes join, and members are added, removed and replaced. On hosts, new hosts join, and the groups are spread over them. This is not a failure.
+     * Nodes join, and members are added, removed and replaced. On hosts, new hosts join, and the groups are spread over
+     * them. This is not a failure.
      */
     NEW_MEMBERS,
     /** The last initial member or host is a witness. This is not a failure. */
     WITNESS,
     /**
-     * Members have zones, and quorums count zones. On hosts, the zones determine where replicas are placed. This is not a failure.
+     * Members have zones, and quorums count zones. On hosts, the zones determine where replicas are placed. This is not
+     * a failure.
      */
     ZONES,
     /**
@@ -134,7 +136,8 @@ public enum Fault {
     /** A group is removed, and is later created again with the same name. Only for hosts. */
     REMOVE_GROUP,
     /**
-     * A group's replica is moved to another host, or is deleted and rebuilt on its host. Some moves are cancelled. Only for hosts.
+     * A group's replica is moved to another host, or is deleted and rebuilt on its host. Some moves are cancelled. Only
+     * for hosts.
      */
     MOVE_GROUP,
     /** A group's number of replicas is changed. Only for hosts. */

@@ -278,7 +278,8 @@ final class HostRecovery {
     }
 
     /**
-     * Does the same as {@link #checkAllServe} for groups that have leaders and no faults. Most calls may then not even wait for a heartbeat.
+     * Does the same as {@link #checkAllServe} for groups that have leaders and no faults. Most calls may then not even
+     * wait for a heartbeat.
      */
     void checkAllServePromptly() {
         List<CompletableFuture<Long>> calls = callAll();

@@ -29,7 +29,8 @@ final class ObservedHostStorage extends PassingStorage {
      * Wraps a storage.
      *
      * @param parts returns the owner of the records that have a given group number
-     * @param onCompaction receives the journal's growth during a compaction that has copied logs, and 0 for any other compaction
+     * @param onCompaction receives the journal's growth during a compaction that has copied logs, and 0 for any other
+     *     compaction
      */
     ObservedHostStorage(
             DurableStorage storage, IntFunction<HostInvariantChecker.@Nullable Part> parts, LongConsumer onCompaction) {

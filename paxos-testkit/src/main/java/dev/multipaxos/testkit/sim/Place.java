@@ -31,7 +31,8 @@ public final class Place {
     }
 
     /**
-     * {@return the number that a host passes to {@link dev.multipaxos.GroupType.Factory}} On a standalone node it is the node id, and for a machine that verifies a snapshot it is 0.
+     * {@return the number that a host passes to {@link dev.multipaxos.GroupType.Factory}} On a standalone node it is
+     * the node id, and for a machine that verifies a snapshot it is 0.
      */
     public int store() {
         return store;

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a failing run as small as possible, accepting only smaller runs in which the same check fails. The shrinker
- * repeatedly reduces the numbers of events, fault types, groups, nodes, injected faults (strikes) and commands, until no
- * further reduction is possible. The approach is delta debugging (Zeller and Hildebrandt, 2002).
+ * repeatedly reduces the numbers of events, fault types, groups, nodes, injected faults (strikes) and commands, until
+ * no further reduction is possible. The approach is delta debugging (Zeller and Hildebrandt, 2002).
  *
  * <p>The search is bounded by a number of runs and a number of events instead of by time, so it gives the same result
  * on every machine.
@@ -52,9 +52,9 @@ final class Shrinker {
         int round = 0;
         do {
             before = best.reproduction();
+            fewerGroups();
             fewerEvents();
             fewerFaults();
-            fewerGroups();
             fewerNodes();
             fewerStrikes();
             fewerCommands();
@@ -80,12 +80,18 @@ final class Shrinker {
         Violation found = runner.apply(smaller);
         long length = found == null ? smaller.events() : found.event();
         events += smaller.config().hasHosts() ? HOST_RUN_EVENTS + HOST_MILLISECOND_EVENTS * length : length;
-        if (found == null || !found.check().equals(check) || found.event() > best.event()) {
+        if (found == null || !found.check().equals(check) || isLater(found)) {
             return false;
         }
         best = found;
         progress.accept("run " + runs + ": " + found.reproduction() + " event=" + found.event());
         return true;
+    }
+
+    /** A run with fewer groups is simpler even if it fails later. */
+    private boolean isLater(Violation found) {
+        return found.event() > best.event()
+                && found.scene().groups() >= best.scene().groups();
     }
 
     private boolean failsWith(SimulationConfig config) {

@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process's endpoint in the {@link SimulatedNetwork}. The process gets a new endpoint at each start. Frames are queued
- * until the next flush.
+ * A process's endpoint in the {@link SimulatedNetwork}. The process gets a new endpoint at each start. Frames are
+ * queued until the next flush.
  */
 abstract class SimulatedTransport implements Transport {
 

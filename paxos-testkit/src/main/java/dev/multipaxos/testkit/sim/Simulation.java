@@ -53,7 +53,8 @@ public final class Simulation {
      * @param seed the source of all random choices
      * @param config the options from which the run makes its random choices
      * @param workloads one workload for each group type. The groups are divided evenly among the workloads.
-     * @throws IllegalArgumentException if there is no workload, or if there are several and the configuration has no {@link SimulationConfig#withGroups groups}
+     * @throws IllegalArgumentException if there is no workload, or if there are several and the configuration has no
+     *     {@link SimulationConfig#withGroups groups}
      */
     public Simulation(long seed, SimulationConfig config, List<? extends Workload<?, ?>> workloads) {
         this(seed, config, workloads, FaultHook.NONE);
@@ -101,7 +102,8 @@ public final class Simulation {
      * Runs the simulation.
      *
      * @param maxEvents the number of events during which faults are injected. The events of the healing phase do not
-     *     count toward this number. The number of events on hosts grows with their groups, so for hosts this argument is the duration of the faults in simulated milliseconds.
+     *     count toward this number. The number of events on hosts grows with their groups, so for hosts this argument
+     *     is the duration of the faults in simulated milliseconds.
      * @return the outcome
      * @throws Violation if a safety invariant was violated, or the healed cluster made no progress
      */

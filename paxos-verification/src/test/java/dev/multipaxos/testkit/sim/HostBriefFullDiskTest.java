@@ -1,0 +1,34 @@
+package dev.multipaxos.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Tests a disk that is full for less than a heartbeat interval, so that only a busy group notices it. */
+class HostBriefFullDiskTest {
+
+    @Test
+    void a_group_accepts_values_again_if_its_disk_fills_and_is_freed_between_two_heartbeats() {
+        SteppedHosts world = new SteppedHosts(1);
+        world.bootstrap(3);
+        world.create(Ledger.Kind.SMALL, "a");
+        int leader = world.leader("a");
+        SteppedHost needed = world.host(leader % 3 + 1);
+        world.host(needed.id % 3 + 1).kill();
+
+        for (int offset = 0; offset < world.timing.heartbeat().toMillis(); offset += 3) {
+            world.await(world.propose(leader, "a"));
+            world.pass(Duration.ofMillis(offset));
+            needed.disk.fill(world.segmentBytes);
+            CompletableFuture<Long> during = world.propose(leader, "a");
+            world.pass(Duration.ofMillis(10));
+            needed.disk.freeSpace();
+            CompletableFuture<Long> after = world.propose(leader, "a");
+
+            world.await("both commands are chosen", world.elections(4), () -> during.isDone() && after.isDone());
+            assertThat(after.join()).isGreaterThan(during.join());
+        }
+    }
+}
