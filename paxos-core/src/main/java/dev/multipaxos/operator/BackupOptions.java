@@ -43,7 +43,7 @@ public final class BackupOptions {
 
     /**
      * Sets whether a full backup of hosts must hold the state that all groups had at one moment. The hosts then pause
-     * the commands of all groups briefly, for at most two seconds at a time. A cluster that runs {@code paxos-ranges} is
+     * the commands of all groups briefly. A cluster that runs {@code paxos-ranges} is
      * always backed up in this way, and a stale backup never is. The option has no effect on a single group.
      *
      * @param wanted if false, each group is copied at a slightly different moment

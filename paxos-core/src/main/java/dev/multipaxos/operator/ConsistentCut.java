@@ -1,32 +1,31 @@
 package dev.multipaxos.operator;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
-import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /**
  * Extends a full backup to a state that all groups had at one moment, as if the cluster had crashed at that moment.
  *
- * <p>The end of each group's log is confirmed twice, and the second round begins after the first has finished. If the
- * two rounds agree, the groups had exactly these logs between the rounds. That argument needs no clocks. The hosts are
- * asked to pause their proposals only so that the rounds can agree under load.
+ * <p>In each round, every log is copied up to a slot that a quorum has confirmed during that round. If a round adds no
+ * commands, the backup has every command that was acknowledged before that round, and only commands that were chosen
+ * before it. That argument needs no clocks. The hosts are asked to pause their proposals only so that such a round can
+ * occur under load.
  */
 final class ConsistentCut {
     /** The prefix of the group types of {@code paxos-ranges}, whose transactions span groups. */
     private static final String RANGES = "ranges/";
 
     /** The length of one pause. A pause ends by itself, so a backup that is killed cannot block the cluster. */
-    private static final int PAUSE_MILLIS = 2_000;
+    private static final int PAUSE_MILLIS = 5_000;
 
     private static final int ROUNDS_PER_PAUSE = 4;
     private static final int ATTEMPTS_MIN = 3;
 
-    /** Confirms the last slot of each group. */
+    /** Confirms and copies each group, and returns its last slot with commands. */
     interface Round {
         Map<Integer, Long> confirm() throws IOException;
     }
@@ -47,14 +46,11 @@ final class ConsistentCut {
     }
 
     void copy() throws IOException {
+        copier.allowLogs();
         long deadline = System.nanoTime() + timeout.toNanos();
         for (int attempt = 0; attempt < ATTEMPTS_MIN || System.nanoTime() - deadline < 0; attempt++) {
-            copier.copyLogsUpTo(group -> Long.MAX_VALUE);
-            confirm();
-            task.await(copier, copier::groups, GroupCursor::isComplete);
-            copier.copyLogsUpTo(group -> 0);
-            Map<Integer, Long> cut = find();
-            if (!cut.isEmpty() && copyUpTo(cut)) {
+            copyRound(); // Catch up first, so that the pause is short.
+            if (copyWhilePaused()) {
                 return;
             }
         }
@@ -63,11 +59,14 @@ final class ConsistentCut {
                 + " reachable, and that they permit OPERATE for every group");
     }
 
-    /** {@return the last slot of each group and of the catalog at one moment; empty if the groups kept changing} */
-    private Map<Integer, Long> find() throws IOException {
-        copier.hosts().pause(PAUSE_MILLIS);
+    /** {@return whether the copied logs now end at one moment} */
+    private boolean copyWhilePaused() throws IOException {
         try {
-            return repeatUntilEqual(this::confirm);
+            Round paused = () -> {
+                copier.hosts().pause(PAUSE_MILLIS);
+                return copyRound();
+            };
+            return !repeatUntilEqual(paused).isEmpty();
         } finally {
             copier.hosts().pause(0);
         }
@@ -86,25 +85,10 @@ final class ConsistentCut {
         return Map.of();
     }
 
-    private Map<Integer, Long> confirm() throws IOException {
+    /** Copies every log up to a newly confirmed slot. {@return the last slot with commands, for each group} */
+    private Map<Integer, Long> copyRound() throws IOException {
         copier.all().forEach(GroupCursor::reconfirm);
-        GroupCursor catalog = copier.catalog();
-        task.await(copier, copier::all, group -> group.equals(catalog) ? group.isComplete() : group.isConfirmed());
-        return slots(GroupCursor::confirmedSlot);
-    }
-
-    /** {@return whether the backup now ends at the cut} It does not if a group's log was trimmed in the meantime. */
-    private boolean copyUpTo(Map<Integer, Long> cut) throws IOException {
-        copier.copyLogsUpTo(group -> cut.getOrDefault(group.id(), 0L));
-        task.await(copier, copier::groups, group -> group.slot() >= cut.getOrDefault(group.id(), 0L));
-        Map<Integer, Long> copied = slots(GroupCursor::slot);
-        copied.put(BootstrapConfig.CATALOG, cut.get(BootstrapConfig.CATALOG)); // Only its list of groups matters.
-        return copied.equals(cut);
-    }
-
-    private Map<Integer, Long> slots(ToLongFunction<GroupCursor> slot) {
-        Map<Integer, Long> slots = new HashMap<>();
-        copier.all().forEach(group -> slots.put(group.id(), slot.applyAsLong(group)));
-        return slots;
+        task.await(copier, copier::all, GroupCursor::isComplete);
+        return copier.all().stream().collect(Collectors.toMap(GroupCursor::id, GroupCursor::commandSlot));
     }
 }

@@ -18,16 +18,21 @@ final class GroupCursor {
 
     private static final long RETRY_NANOS = MemberRequests.RETRY_MILLIS * 1_000_000;
 
+    /** How long a brief request may take before another replica is asked. This doubles with each failure. */
+    private static final long PATIENCE_NANOS = 6_000_000_000L;
+
     private final int id;
     private final String name;
     private final MemberRequests requests;
     private List<Replica> replicas = List.of(); // The replicas that have a state machine.
     private int host; // The host that is tried first.
     private long slot;
+    private long commandSlot;
     private long completeMillis;
     private long confirmedSlot = UNCONFIRMED;
     private long confirmedMillis;
     private @Nullable CompletableFuture<Long> barrier;
+    private String barrierAddress = "";
     private long barrierMillis;
     private long barrierNanos;
     private String problem = "";
@@ -90,7 +95,13 @@ final class GroupCursor {
         return known;
     }
 
-    void copied(long upTo) {
+    /** {@return the last copied slot that may hold commands} Moves of the group add only other slots. */
+    long commandSlot() {
+        return commandSlot;
+    }
+
+    void copied(long upTo, boolean hasCommands) {
+        commandSlot = hasCommands ? upTo : commandSlot;
         slot = upTo;
         succeeded();
     }
@@ -124,6 +135,7 @@ final class GroupCursor {
         if (from != null) {
             barrierMillis = System.currentTimeMillis();
             barrierNanos = System.nanoTime();
+            barrierAddress = from.address();
             barrier = requests.readIndex(from.address());
         }
     }
@@ -152,7 +164,28 @@ final class GroupCursor {
             } catch (PaxosException.Unavailable e) {
                 failed("no quorum confirmed where its log ends: " + e.getMessage(), barrierNanos);
             }
+        } else if (passed != null && abandons(barrierAddress, barrierNanos, true)) {
+            barrier = null;
         }
+    }
+
+    /**
+     * Gives up a request that will probably get no response, because its replica has stopped or its host hangs.
+     *
+     * @param isBrief whether a healthy host responds to such a request within a few seconds
+     * @return whether the request has failed, so that the caller must forget it
+     */
+    boolean abandons(String address, long begunNanos, boolean isBrief) {
+        if (replicas.stream().noneMatch(replica -> replica.address().equals(address))) {
+            failed(address + ": the replica has stopped or moved", begunNanos);
+            return true;
+        } else if (isBrief
+                && replicas.size() > 1
+                && System.nanoTime() - begunNanos > PATIENCE_NANOS << Math.min(failures, 4)) {
+            failed(address + " does not respond", begunNanos);
+            return true;
+        }
+        return false;
     }
 
     /** Uses the most advanced replica's last slot in place of a confirmation. {@return whether there is a replica} */

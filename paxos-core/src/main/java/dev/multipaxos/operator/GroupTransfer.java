@@ -3,6 +3,7 @@ package dev.multipaxos.operator;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Value;
 import dev.multipaxos.operator.HostPositions.Replica;
 import dev.multipaxos.wire.catalog.BackupEntry;
 import dev.multipaxos.wire.client.ClientMessage.Operate;
@@ -91,10 +92,13 @@ final class GroupTransfer {
                 .thenApply(part -> new Response(id, part.status() == Status.OK ? part.body() : null));
     }
 
-    /** Passes the response to the sink if it has arrived. Slots after {@code logUpTo} are dropped. */
-    void collect(long logUpTo) throws IOException {
+    /** Passes the response to the sink if it has arrived. */
+    void collect() throws IOException {
         Request sent = request;
-        if (sent == null || !sent.response().isDone()) {
+        if (sent == null) {
+            return;
+        } else if (!sent.response().isDone()) {
+            request = group.abandons(sent.address(), sent.begunNanos(), !sent.isSnapshot()) ? null : sent;
             return;
         }
         request = null;
@@ -103,7 +107,7 @@ final class GroupTransfer {
             if (sent.isSnapshot()) {
                 onSnapshot(sent.address(), response);
             } else {
-                onLog(sent.address(), response.operated(), logUpTo);
+                onLog(sent.address(), response.operated());
             }
         } catch (PaxosException.Unavailable | SnapshotCopy.CopyAborted e) {
             group.failed(String.valueOf(e.getMessage()), sent.begunNanos());
@@ -119,17 +123,17 @@ final class GroupTransfer {
                                 sink.chunk(group, new BackupEntry.Chunk(group.id(), part, isFirst, isLast)));
         needsSnapshot = false;
         trimmed = 0;
-        group.copied(id.slot());
+        group.copied(id.slot(), true);
     }
 
-    private void onLog(String address, Operated response, long logUpTo) throws IOException {
+    private void onLog(String address, Operated response) throws IOException {
         if (response.status() == Status.OUTSIDE_WINDOW) {
             needsSnapshot = ++trimmed >= group.replicaCount();
             group.tryNextHost();
         } else if (response.status() != Status.OK) {
             throw MemberRequests.refusal(address, response);
         } else if (response.body().length() > 0) {
-            append(address, response.body(), logUpTo);
+            append(address, response.body());
         } else if (++empty % EMPTY_MAX == 0) {
             throw new SnapshotCopy.CopyAborted(address + " sends nothing after slot " + group.slot(), null);
         } else {
@@ -137,27 +141,15 @@ final class GroupTransfer {
         }
     }
 
-    private void append(String address, Bytes part, long logUpTo) throws IOException {
+    private void append(String address, Bytes part) throws IOException {
         List<Record.Chosen> slots = LogPart.decode(part);
         long first = slots.get(0).slot();
         if (first != group.slot() + 1) {
             throw new SnapshotCopy.CopyAborted(
                     address + " sent slot " + first + " instead of slot " + (group.slot() + 1), null);
         }
-        int count = (int) Math.min(slots.size(), logUpTo - group.slot());
-        if (count > 0) {
-            sink.slots(
-                    group,
-                    count == slots.size()
-                            ? part
-                            : LogPart.encode(
-                                    first,
-                                    slots.stream()
-                                            .limit(count)
-                                            .map(Record.Chosen::value)
-                                            .toList()));
-            group.copied(first + count - 1);
-        }
+        sink.slots(group, part);
+        group.copied(first + slots.size() - 1, slots.stream().anyMatch(slot -> slot.value() instanceof Value.Batch));
         logBytes = part.length() >= SMALL_BYTES / 2 ? LARGE_BYTES : SMALL_BYTES;
         empty = 0;
         trimmed = 0;

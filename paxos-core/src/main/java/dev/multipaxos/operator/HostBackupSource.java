@@ -70,8 +70,12 @@ final class HostBackupSource implements HostSource {
             HostBackupSource source = new HostBackupSource(files, upToSlot, upToMillis);
             if (!source.scan.isTooNew(selected)) {
                 return source;
-            } else if (!Files.isDirectory(place)) {
-                throw new IOException(place + " contains only a later state, so that point cannot be restored");
+            } else if (!Files.isDirectory(place)
+                    || BackupDirectory.slotOf(
+                                    new BackupDirectory(place).backups().get(0))
+                            >= files.snapshotSlot()) {
+                throw new IOException("the oldest full backup in " + place
+                        + " already contains later commands, so that point cannot be restored");
             }
             newestBatch = files.snapshotSlot() - 1;
         }

@@ -26,7 +26,6 @@ import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +61,7 @@ final class HostCopier {
     private boolean copiesGroups;
     private boolean startsWithSnapshots = true;
     private int turn; // The id of the group that sends the first request of the next step.
-    private ToLongFunction<GroupCursor> logLimit = group -> 0;
+    private boolean copiesLogs;
 
     /**
      * Creates a copier.
@@ -85,6 +84,7 @@ final class HostCopier {
     void resume(HostBackupSource earlier) {
         startsWithSnapshots = false;
         copiesGroups = true;
+        copiesLogs = true;
         listedMillis = earlier.completeMillis(BootstrapConfig.CATALOG);
         for (BackupScan.Found found : earlier.scan().groups()) {
             add(
@@ -140,9 +140,9 @@ final class HostCopier {
         copiesGroups = true;
     }
 
-    /** Sets the last slot of each group's log that may be copied. Initially no log is copied. */
-    void copyLogsUpTo(ToLongFunction<GroupCursor> limit) {
-        logLimit = limit;
+    /** Starts to copy the logs that follow the snapshots. */
+    void allowLogs() {
+        copiesLogs = true;
     }
 
     /** Asks the hosts for their replicas, and requests a confirmation for each group that has none. */
@@ -169,11 +169,11 @@ final class HostCopier {
     void step() throws IOException {
         responses.drainPermits();
         catalog().collectBarrier();
-        catalog.collect(Long.MAX_VALUE);
+        catalog.collect();
         int busy = 0;
         for (GroupTransfer transfer : groups.values()) {
             transfer.group().collectBarrier();
-            transfer.collect(logLimit.applyAsLong(transfer.group()));
+            transfer.collect();
             busy += transfer.isBusy() ? 1 : 0;
         }
         long now = System.nanoTime();
@@ -183,7 +183,7 @@ final class HostCopier {
             for (GroupTransfer transfer : part.values()) {
                 GroupCursor group = transfer.group();
                 if (copiesGroups && busy < BUSY_MAX && !transfer.isBusy()) {
-                    transfer.start(Math.min(logLimit.applyAsLong(group), group.knownSlot()), now, responses::release);
+                    transfer.start(copiesLogs ? group.knownSlot() : 0, now, responses::release);
                     busy += transfer.isBusy() ? 1 : 0;
                     turn = group.id() + 1;
                 }

@@ -163,7 +163,6 @@ final class HostLogCopy {
         HostCopier copier = new HostCopier(probe, start.founding(), only, this::add);
         copier.resume(start);
         hasStarted = true;
-        copier.copyLogsUpTo(group -> Long.MAX_VALUE);
         LagMonitor lag = new LagMonitor(
                 System::nanoTime,
                 System::currentTimeMillis,

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.host.backup;
 
 /**
- * Keeps the groups that a host leads from proposing values, so that a backup can find a state that all groups had at
+ * Keeps the groups that a host leads, and its catalog, from proposing values, so that a backup can find a state that all groups had at
  * one moment. Commands wait in their queues meanwhile. A pause ends by itself. Owned by the loop.
  */
 public final class ProposalPause {
