@@ -8,6 +8,7 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
@@ -59,11 +60,13 @@ final class Quiescence {
      * node is about to process its input.
      */
     void meet() {
-        if (metEpoch == peers.epoch()) {
+        long epoch = peers.epoch() + host.catalog().roleChanges();
+        if (metEpoch == epoch) {
             return;
         }
-        metEpoch = peers.epoch();
+        metEpoch = epoch;
         for (Placement other : entry.placements()) {
+            learnRole(other);
             if (other.host() != host.self()
                     && peers.get(other.host()).lastStatus().life() != 0) {
                 // The members of a group perform no handshake. They use the handshake of the catalog with the other
@@ -76,6 +79,19 @@ final class Quiescence {
         if (replica.leader() != 0 && !isInTouch(replica.leader())) {
             node.driver().handle(new Input.LeaderLost(false));
             isOrphaned = true;
+        }
+    }
+
+    /**
+     * Tells the node which members are witnesses, so that it neither transfers leadership to them nor awaits their
+     * digests. A witness can become a full host but not the reverse, so the full role gets the higher boot count.
+     */
+    private void learnRole(Placement other) {
+        boolean isWitness = host.catalog().isWitness(other.host());
+        if (isWitness != (node.addresses().kind(other.member()) == Contact.Kind.WITNESS)) {
+            String address = Long.toHexString(host.catalogNode().identity().cluster());
+            Contact.Kind kind = isWitness ? Contact.Kind.WITNESS : Contact.Kind.STATE;
+            node.addresses().learn(new Contact(other.member(), address, isWitness ? 1 : 2, 0, kind, ""));
         }
     }
 

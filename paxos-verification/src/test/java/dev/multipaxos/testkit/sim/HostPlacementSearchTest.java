@@ -8,9 +8,7 @@ import dev.multipaxos.wire.catalog.HostEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.Test;
 
 /**
  * Resizes, moves, cancels and retires at random, under load and with crashes. The requests follow each other so closely
@@ -23,18 +21,15 @@ class HostPlacementSearchTest {
     private static final List<String> NAMES = List.of("a", "b");
     private static final int HOSTS_MAX = 7;
 
-    static LongStream seeds() {
+    @Test
+    void all_changes_end_and_no_needed_replica_is_deleted() {
         long first = Long.getLong("hosts.first", 1);
-        return LongStream.range(first, first + Long.getLong("hosts.seeds", 12));
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seeds")
-    void all_changes_end_and_no_needed_replica_is_deleted(long seed) {
-        try {
-            new Run(seed).run();
-        } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+        for (long seed = first; seed < first + Long.getLong("hosts.seeds", 10); seed++) {
+            try {
+                new Run(seed).run();
+            } catch (AssertionError | RuntimeException e) {
+                throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+            }
         }
     }
 

@@ -254,6 +254,27 @@ class HostPlacementTest {
     }
 
     @Test
+    void leadership_is_transferred_to_a_witness_only_after_it_has_become_a_full_host() {
+        world.witnesses.add(3);
+        world.bootstrap(3);
+        create("a", 0);
+        world.lead(1, "a");
+        world.await(calls().prefer("a", 0));
+        var leader = requireNonNull(world.host(1).open("a")).node();
+        assertThatThrownBy(() -> world.await(leader.transferLeadership(3, SteppedHosts.TIMEOUT)))
+                .hasMessageContaining("nodes [3] cannot take over");
+
+        world.host(3).kill();
+        world.witnesses.clear();
+        world.host(3).start();
+        assertThat(world.await(world.propose(3, "a"))).isEqualTo(2);
+        world.pass(world.elections(1));
+
+        assertThat(world.await(leader.transferLeadership(3, SteppedHosts.TIMEOUT)))
+                .isEqualTo(3);
+    }
+
+    @Test
     void a_witness_keeps_its_journal_short_and_leads_nothing() {
         world.witnesses.add(1);
         world.bootstrap(3);

@@ -34,6 +34,7 @@ public final class Catalog {
     private final Queue<Integer> changed = new ConcurrentLinkedQueue<>();
     private final AtomicInteger moves = new AtomicInteger();
     private final AtomicLong version = new AtomicLong();
+    private final AtomicInteger roleChanges = new AtomicInteger();
     private volatile boolean upgraded;
     private volatile int lastNumber;
 
@@ -46,6 +47,11 @@ public final class Catalog {
     public boolean isWitness(int host) {
         HostEntry entry = hosts.get(host);
         return entry != null && entry.isWitness();
+    }
+
+    /** {@return a local counter that grows whenever a host becomes a witness or a full host} */
+    public int roleChanges() {
+        return roleChanges.get();
     }
 
     /** {@return whether a host has announced itself, is not a witness, and has a replica of any group} */
@@ -129,7 +135,9 @@ public final class Catalog {
 
     /** In format 1, only the information that a snapshot stores is kept, here and for groups. */
     void put(HostEntry host) {
+        boolean wasWitness = isWitness(host.id());
         hosts.put(host.id(), upgraded ? host : host.inFirstFormat());
+        roleChanges.addAndGet(wasWitness == isWitness(host.id()) ? 0 : 1);
         version.incrementAndGet();
     }
 
