@@ -57,7 +57,7 @@ public record PlacementSurvey(Map<String, String> problems, boolean isRepairable
         crowded.forEach((zone, groups) -> problems.put(
                 "zone " + zone,
                 "the loss of zone \"" + zone + "\" would stop " + count(groups)
-                        + ". Groups move automatically when hosts in at least three zones can take them"));
+                        + ". Groups move automatically when hosts in more zones can take them"));
         addHostProblems(catalog, zones, problems);
         return new PlacementSurvey(problems, isRepairable);
     }
