@@ -72,6 +72,9 @@ final class SurvivingReplica implements DirectoryVisitor {
 
     @Override
     public void record(String file, long offset, int group, int kind, long slotFrom, long slotTo, Bytes body) {
+        if (kind == RecordCodec.STATE || kind == RecordCodec.REFUSAL) {
+            return; // Only the groups of a host have these records.
+        }
         try {
             if (RecordCodec.isRuntimes(kind)) {
                 if (RecordCodec.decodeRuntimes(kind, body) instanceof PeerStorageRecord peer

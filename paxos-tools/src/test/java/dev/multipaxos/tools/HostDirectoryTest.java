@@ -66,6 +66,6 @@ class HostDirectoryTest {
         CommandOutput result = paxos("recover", directory.toString());
 
         assertThat(result.code()).isEqualTo(CommandFailed.FAILED);
-        assertThat(result.out()).contains("no surviving host has a catalog");
+        assertThat(result.out()).contains("no surviving host has a catalog").doesNotContain("DAMAGED");
     }
 }
