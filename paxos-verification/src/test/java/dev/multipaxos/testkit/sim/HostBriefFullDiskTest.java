@@ -2,12 +2,18 @@ package dev.multipaxos.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Tests a disk that is full for less than a heartbeat interval, so that only a busy group notices it. */
 class HostBriefFullDiskTest {
+
+    private static DiskSpace.Level measure(SteppedHost host) {
+        host.guarded(host.runtime().storage()::idle);
+        return host.runtime().status().disk().level();
+    }
 
     @Test
     void a_group_accepts_values_again_if_its_disk_fills_and_is_freed_between_two_heartbeats() {
@@ -22,9 +28,11 @@ class HostBriefFullDiskTest {
             world.await(world.propose(leader, "a"));
             world.pass(Duration.ofMillis(offset));
             needed.disk.fill(world.segmentBytes);
+            assertThat(measure(needed)).isEqualTo(DiskSpace.Level.FULL);
             CompletableFuture<Long> during = world.propose(leader, "a");
             world.pass(Duration.ofMillis(10));
             needed.disk.freeSpace();
+            assertThat(measure(needed)).isEqualTo(DiskSpace.Level.PLENTY);
             CompletableFuture<Long> after = world.propose(leader, "a");
 
             world.await("both commands are chosen", world.elections(4), () -> during.isDone() && after.isDone());
