@@ -134,30 +134,34 @@ final class HostRecovery {
         Set<Integer> waiting = new TreeSet<>();
         groups().forEach(group -> waiting.add(group.id()));
         Map<List<Integer>, CompletableFuture<?>> calls = new HashMap<>(); // The key is (group, host).
-        world.await(what, elections(elections), () -> {
-            Catalog catalog = world.catalog();
-            for (int id : List.copyOf(waiting)) {
-                GroupEntry group = catalog.group(id);
-                if (group == null || group.ending() || !must.test(group)) {
-                    waiting.remove(id);
-                    continue;
-                }
-                int leader = world.leader(group.name());
-                for (Placement one : group.placements()) {
-                    if (world.host(one.host()).isUp()
-                            && !world.witnesses.contains(one.host())
-                            && (proposesImmediately || one.host() == leader)) {
-                        calls.compute(
-                                List.of(id, one.host()),
-                                (key, call) -> call != null && !call.isDone()
-                                        ? call
-                                        : world.propose(one.host(), group.name())
-                                                .thenRun(() -> waiting.remove(id)));
+        world.await(
+                what,
+                elections(elections),
+                () -> {
+                    Catalog catalog = world.catalog();
+                    for (int id : List.copyOf(waiting)) {
+                        GroupEntry group = catalog.group(id);
+                        if (group == null || group.ending() || !must.test(group)) {
+                            waiting.remove(id);
+                            continue;
+                        }
+                        int leader = world.leader(group.name());
+                        for (Placement one : group.placements()) {
+                            if (world.host(one.host()).isUp()
+                                    && !world.witnesses.contains(one.host())
+                                    && (proposesImmediately || one.host() == leader)) {
+                                calls.compute(
+                                        List.of(id, one.host()),
+                                        (key, call) -> call != null && !call.isDone()
+                                                ? call
+                                                : world.propose(one.host(), group.name())
+                                                        .thenRun(() -> waiting.remove(id)));
+                            }
+                        }
                     }
-                }
-            }
-            return waiting.isEmpty();
-        });
+                    return waiting.isEmpty();
+                },
+                group -> waiting.contains(group.id()));
     }
 
     /** Replaces any host that has lost its disk, and waits until all changes in the catalog are complete. */
@@ -216,26 +220,30 @@ final class HostRecovery {
         boolean hadOutages = scenario != null && scenario.has(Fault.CLOCK_JUMP);
         Duration limit =
                 SimulatedHosts.TIMEOUT.plus(hadOutages ? onSlowestClock(Timing.SESSION_TIMEOUT) : Duration.ZERO);
-        world.await("all members have caught up, and all groups are quiescent and silent", limit, () -> {
-            Set<String> awake = new HashSet<>();
-            world.up()
-                    .forEach(host -> host.runtime().groups().stream()
-                            .map(HostedGroup::status)
-                            .filter(status -> status.state() != GroupStatus.State.RESTING)
-                            .forEach(status -> awake.add(status.name())));
-            List<Settling> resting = waiting.stream()
-                    .filter(one -> !awake.contains(one.group.name()) && one.isKnownToAll())
-                    .toList();
-            if (!resting.isEmpty()) {
-                resting.forEach(one -> one.frames = one.checker.frames());
-                world.pass(world.elections(4));
-                waiting.removeAll(resting.stream()
-                        .filter(one -> one.frames == one.checker.frames())
-                        .collect(Collectors.toSet()));
-            }
-            waiting.removeIf(one -> one.checker.timers() >= one.timers + PERIODIC_TIMERS);
-            return waiting.isEmpty();
-        });
+        world.await(
+                "all members have caught up, and all groups are quiescent and silent",
+                limit,
+                () -> {
+                    Set<String> awake = new HashSet<>();
+                    world.up()
+                            .forEach(host -> host.runtime().groups().stream()
+                                    .map(HostedGroup::status)
+                                    .filter(status -> status.state() != GroupStatus.State.RESTING)
+                                    .forEach(status -> awake.add(status.name())));
+                    List<Settling> resting = waiting.stream()
+                            .filter(one -> !awake.contains(one.group.name()) && one.isKnownToAll())
+                            .toList();
+                    if (!resting.isEmpty()) {
+                        resting.forEach(one -> one.frames = one.checker.frames());
+                        world.pass(world.elections(4));
+                        waiting.removeAll(resting.stream()
+                                .filter(one -> one.frames == one.checker.frames())
+                                .collect(Collectors.toSet()));
+                    }
+                    waiting.removeIf(one -> one.checker.timers() >= one.timers + PERIODIC_TIMERS);
+                    return waiting.isEmpty();
+                },
+                group -> waiting.stream().anyMatch(one -> one.group.id() == group.id()));
     }
 
     /** A group that is expected to become quiescent. */

@@ -29,6 +29,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -214,11 +215,16 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
 
     /** Advances the time until the condition holds. Fails if the condition does not hold within the time limit. */
     void await(String what, Duration within, BooleanSupplier isTrue) {
+        await(what, within, isTrue, group -> true);
+    }
+
+    /** Does the same for a condition on groups. A failure describes only the groups that are late. */
+    void await(String what, Duration within, BooleanSupplier isTrue, Predicate<GroupEntry> isLate) {
         long until = nanoTime() + within.toNanos();
         while (!isTrue.getAsBoolean()) {
             if (nanoTime() >= until) {
-                throw new AssertionError(
-                        "liveness: timed out after " + within.toMillis() + " ms waiting until " + what + "\n" + this);
+                throw new AssertionError("liveness: timed out after " + within.toMillis() + " ms waiting until " + what
+                        + "\n" + describe(isLate));
             }
             pass(timing.tick());
         }
@@ -361,6 +367,10 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
 
     @Override
     public String toString() {
+        return describe(group -> true);
+    }
+
+    private String describe(Predicate<GroupEntry> which) {
         StringBuilder text = new StringBuilder("at " + nanoTime() / 1_000_000 + " ms\n");
         for (H host : up()) {
             HostStatus status = host.runtime().status();
@@ -371,7 +381,10 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
                     status.inTouch(),
                     status.pendingCalls(),
                     host.runtime().catalogNode().replica()));
-            host.runtime().groups().stream().limit(8).forEach(group -> text.append(describe(group)));
+            host.runtime().groups().stream()
+                    .filter(group -> which.test(group.entry()))
+                    .limit(8)
+                    .forEach(group -> text.append(describe(group)));
         }
         return text.toString();
     }
@@ -382,7 +395,14 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
         List<String> members = entry.placements().stream()
                 .map(one -> one.member() + (one.leaving() ? " (leaving)" : ""))
                 .toList();
-        Object state = open == null ? group.failure() : open.node().replica();
+        GroupMachine machine = GroupMachine.of(open);
+        Object state = open == null
+                ? group.failure()
+                : open.node().replica()
+                        + (machine == null
+                                ? ""
+                                : ", " + machine.count + " of "
+                                        + machine.checker().history().size() + " entries");
         return String.format(
                 "  %s #%d %s %s %s, leader %d: %s%n",
                 entry.name(),
