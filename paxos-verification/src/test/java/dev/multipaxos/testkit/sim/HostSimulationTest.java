@@ -55,6 +55,7 @@ class HostSimulationTest {
                         .toList()));
         SteppedHosts world = new SteppedHosts(FIRST);
         HostSwarm swarm = HostSwarm.draw(world.random, config);
+        world.follow(swarm);
         world.segmentBytes = 512 << 10;
         world.bootstrap(swarm.hosts());
         HostLoad load = new HostLoad(
