@@ -90,4 +90,9 @@ public interface Wiring {
     default long announcedStorage(int node) {
         return 0;
     }
+
+    /** {@return whether a host's catalog must hold back its proposals for a backup} Event loop only. */
+    default boolean isPaused(long nowNanos) {
+        return false;
+    }
 }

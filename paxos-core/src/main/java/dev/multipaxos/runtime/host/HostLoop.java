@@ -63,7 +63,6 @@ final class HostLoop implements Job, HostMonitor.Source {
     private final SlotPaths slotPaths;
     private final ProposalWindow window;
     private final HostMonitor monitor;
-    private final ProposalPause pause = new ProposalPause();
     private final ConditionWaiters conditionWaiters = new ConditionWaiters();
 
     private final long tickNanos;
@@ -368,7 +367,7 @@ final class HostLoop implements Job, HostMonitor.Source {
     }
 
     ProposalPause pause() {
-        return pause;
+        return parts.pause();
     }
 
     ConditionWaiters conditionWaiters() {

@@ -5,6 +5,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.host.backup.ProposalPause;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
@@ -37,7 +38,8 @@ record HostParts(
         RequestBudget requestBudget,
         Callbacks callbacks,
         ListenerQueue<HostListener> herald,
-        GroupWarnings warnings) {
+        GroupWarnings warnings,
+        ProposalPause pause) {
 
     GroupRuntime<CatalogCommand, Answer> catalogNode() {
         return catalogRuntime.group();

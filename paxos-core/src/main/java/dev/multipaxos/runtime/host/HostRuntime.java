@@ -11,6 +11,7 @@ import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.calls.StatusText;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
+import dev.multipaxos.runtime.host.backup.ProposalPause;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
@@ -155,7 +156,13 @@ public final class HostRuntime {
             throw new IOException("the next host id is " + completed.node() + ", but the maximum is " + HostEntry.ID_MAX
                     + ": specify an id that was never used, with join(new Member(id, address), …)");
         }
+        ProposalPause pause = new ProposalPause();
         NodeRuntime<CatalogCommand, Answer> node = NodeRuntime.open(completed, new Wiring() {
+            @Override
+            public boolean isPaused(long nowNanos) {
+                return pause.isOn(nowNanos);
+            }
+
             @Override
             public TimeSource time() {
                 return time;
@@ -192,7 +199,8 @@ public final class HostRuntime {
                 new Callbacks(workerPools.apply(), workerPools.smallSnapshots()),
                 new ListenerQueue<>(
                         "host", completed.node(), settings.listener(), QUEUED_EVENTS_MAX, warnings.context("")),
-                warnings);
+                warnings,
+                pause);
     }
 
     private void run() {

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.node;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.environment.Environment;
+import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** The environment of a member that shares nothing with other members. */
 final class NodeEnvironment implements Environment {
     private final NodeSettings<?, ?> settings;
+    private final Wiring wiring;
     private final TimeSource time;
     private final Function<Duration, CompletableFuture<?>> keyRotation;
     private final RequestBudget requestBudget;
@@ -37,10 +39,10 @@ final class NodeEnvironment implements Environment {
     private @Nullable JournalJob journal;
     private volatile int port;
 
-    NodeEnvironment(
-            NodeSettings<?, ?> settings, TimeSource time, Function<Duration, CompletableFuture<?>> keyRotation) {
+    NodeEnvironment(NodeSettings<?, ?> settings, Wiring wiring, Function<Duration, CompletableFuture<?>> keyRotation) {
         this.settings = settings;
-        this.time = time;
+        this.wiring = wiring;
+        this.time = wiring.time();
         this.keyRotation = keyRotation;
         this.requestBudget = new RequestBudget(
                 settings.limits().pendingCalls(), settings.limits().pendingBytes());
@@ -117,6 +119,11 @@ final class NodeEnvironment implements Environment {
     @Override
     public boolean renewsIdleSession() {
         return settings.group() != BootstrapConfig.CATALOG;
+    }
+
+    @Override
+    public boolean isPaused(long nowNanos) {
+        return wiring.isPaused(nowNanos);
     }
 
     @Override

@@ -76,7 +76,7 @@ public final class NodeRuntime<C, R> {
             throws StorageException {
         this.settings = settings;
         this.time = wiring.time();
-        this.environment = new NodeEnvironment(settings, time, this::finishKeyRotation);
+        this.environment = new NodeEnvironment(settings, wiring, this::finishKeyRotation);
         this.group = GroupStart.open(settings, start, environment, wiring, progress);
         this.assembly = group.assembly();
         this.loop = new NodeLoop(settings, group, environment.meters(), time, this::onLoopEnded);

@@ -53,6 +53,7 @@ final class Plants {
                     HostMutants.sharing(),
                     SlotPathMutants.all(),
                     HostMutants.journal(),
+                    PlacementMutants.all(),
                     PermissionMutants.all(),
                     BackupMutants.all(),
                     RangeMutants.commits(),
