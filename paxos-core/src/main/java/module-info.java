@@ -34,6 +34,8 @@ module dev.multipaxos {
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.host.journal to
             dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.host.workers to
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.loop to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.node to

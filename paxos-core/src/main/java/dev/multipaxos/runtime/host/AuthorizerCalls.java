@@ -1,5 +1,9 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.runtime.host.workers.PooledGroup;
+import dev.multipaxos.runtime.host.workers.WorkerPool;
+import dev.multipaxos.runtime.host.workers.WorkerPools;
+import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.Caller;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -10,12 +14,16 @@ import org.slf4j.event.Level;
  * not delay the loop. Owned by the loop.
  */
 final class AuthorizerCalls implements PooledGroup {
+
+    /** The components of the host that this class uses. */
+    record Parts(Mailbox<HostLoop> mailbox, WorkerPools workerPools) {}
+
     private static final int PENDING_MAX = 16_384;
 
-    private final HostParts host;
+    private final Parts host;
     private int pending;
 
-    AuthorizerCalls(HostParts host) {
+    AuthorizerCalls(Parts host) {
         this.host = host;
     }
 

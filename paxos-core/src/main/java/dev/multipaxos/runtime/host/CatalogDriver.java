@@ -4,12 +4,24 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.Timing;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
 import dev.multipaxos.runtime.host.catalog.PlacementMonitor;
+import dev.multipaxos.runtime.host.journal.SharedJournal;
+import dev.multipaxos.runtime.host.monitor.GroupWarnings;
+import dev.multipaxos.runtime.host.workers.NodeWork;
+import dev.multipaxos.runtime.host.workers.PooledGroup;
+import dev.multipaxos.runtime.host.workers.WorkerPool;
+import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.SharedWrites;
+import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.catalog.CatalogCommand;
@@ -31,11 +43,26 @@ import org.slf4j.event.Level;
  */
 final class CatalogDriver implements PooledGroup {
 
+    /** The components of the host that this class uses. */
+    record Parts(
+            HostSettings settings,
+            TimeSource time,
+            Mailbox<HostLoop> mailbox,
+            SharedJournal journal,
+            SharedWrites writes,
+            WorkerPools workerPools,
+            Catalog catalog,
+            NodeRuntime<CatalogCommand, CatalogCommand.Answer> catalogRuntime,
+            GroupWarnings warnings,
+            int self,
+            Timing timing,
+            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode) {}
+
     private static final Logger LOG = LoggerFactory.getLogger(CatalogDriver.class);
     private static final int REPORTS_AT_ONCE = 1_024;
 
     private final HostLoop loop;
-    private final HostParts host;
+    private final Parts host;
     private final GroupRuntime<CatalogCommand, Answer> node;
     private final JournalJob journal;
     private final NodeWork work;
@@ -50,13 +77,14 @@ final class CatalogDriver implements PooledGroup {
     private boolean isCurrent;
     private @Nullable MembershipChange change;
 
-    CatalogDriver(HostLoop loop, HostParts host) {
+    CatalogDriver(HostLoop loop, Parts host) {
         this.loop = loop;
         this.host = host;
         this.node = host.catalogNode();
         this.journal = host.catalogRuntime().journal();
         this.work = new NodeWork(
-                host,
+                host.workerPools(),
+                host.time(),
                 this,
                 node.assembly(),
                 host.workerPools().catalog(),

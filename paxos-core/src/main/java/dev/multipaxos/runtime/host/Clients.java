@@ -3,11 +3,17 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.GroupType;
+import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.execution.LogEvents;
+import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -27,6 +33,20 @@ import org.slf4j.LoggerFactory;
 
 /** Locates groups for clients, and routes client calls to the groups' nodes. Owned by the loop. */
 final class Clients {
+
+    /** The components of the host that this class uses. */
+    record Parts(
+            HostSettings settings,
+            Mailbox<HostLoop> mailbox,
+            HostTransport transport,
+            Catalog catalog,
+            RequestBudget requestBudget,
+            int self,
+            Timing timing,
+            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode,
+            OperatorRequests.Parts operators,
+            AuthorizerCalls.Parts authorizer) {}
+
     private static final Logger LOG = LoggerFactory.getLogger(Clients.class);
 
     /**
@@ -43,7 +63,7 @@ final class Clients {
     /** A frame for a group, and the id of the command or query in it. An empty frame has the id 0. */
     private record Request(long id, Bytes frame) {}
 
-    private final HostParts host;
+    private final Parts host;
     private final GroupReconciler groupReconciler;
     private final AuthorizerCalls authorizer;
     private final OperatorRequests operators;
@@ -60,11 +80,11 @@ final class Clients {
     private List<PendingLookup> pendingLookups = new ArrayList<>();
     private boolean readsCatalog;
 
-    Clients(HostLoop loop, GroupReconciler groupReconciler) {
-        this.host = loop.parts();
+    Clients(HostLoop loop, Parts host, GroupReconciler groupReconciler) {
+        this.host = host;
         this.groupReconciler = groupReconciler;
-        this.authorizer = new AuthorizerCalls(host);
-        this.operators = new OperatorRequests(loop, groupReconciler, this, authorizer);
+        this.authorizer = new AuthorizerCalls(host.authorizer());
+        this.operators = new OperatorRequests(loop, host.operators(), groupReconciler, this, authorizer);
     }
 
     void onMessage(long connection, Caller caller, ClientMessage message) {

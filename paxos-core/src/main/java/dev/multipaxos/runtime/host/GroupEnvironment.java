@@ -9,12 +9,15 @@ import dev.multipaxos.runtime.execution.LogEvents;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.node.NodeRuntime;
+import dev.multipaxos.wire.catalog.CatalogCommand;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -25,10 +28,18 @@ import java.util.function.LongSupplier;
  */
 final class GroupEnvironment implements Environment {
 
+    /** The components of the host that this class uses. */
+    record Parts(
+            TimeSource time,
+            SharedWrites writes,
+            NodeRuntime<CatalogCommand, CatalogCommand.Answer> catalogRuntime,
+            Callbacks callbacks) {}
+
     /** The number is small because a host may run thousands of groups. */
     private static final int DIGEST_MARKS = 8;
 
     private final HostLoop loop;
+    private final Parts host;
     private final HostedType<?, ?, ?> type;
     private final GroupConfig<?, ?> config;
     private final RequestBudget requestBudget;
@@ -42,11 +53,13 @@ final class GroupEnvironment implements Environment {
      */
     GroupEnvironment(
             HostLoop loop,
+            Parts host,
             HostedType<?, ?, ?> type,
             GroupConfig<?, ?> config,
             RequestBudget requestBudget,
             Runnable written) {
         this.loop = loop;
+        this.host = host;
         this.type = type;
         this.config = config;
         this.requestBudget = requestBudget;
@@ -70,18 +83,18 @@ final class GroupEnvironment implements Environment {
 
     @Override
     public Callbacks callbacks(Job apply, Job snapshots) {
-        return loop.parts().callbacks();
+        return host.callbacks();
     }
 
     @Override
     public JournalQueue journal(JournalWriter writer, Runnable wake, JournalJob.Context ignored) {
-        return loop.parts().writes().queue(writer, written);
+        return host.writes().queue(writer, written);
     }
 
     /** A quiescent group reads its clock rarely, so the host detects pauses of the process for all groups. */
     @Override
     public LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions) {
-        TimeSource time = loop.parts().time();
+        TimeSource time = host.time();
         LogClock clock =
                 new LogClock(time::currentTimeMillis, loop::runningMillis, logMillis, timerMillis, askSessions);
         clock.readRarely(() -> time.nanoTime() / 1_000_000);
@@ -125,7 +138,7 @@ final class GroupEnvironment implements Environment {
 
     @Override
     public int port() {
-        return loop.parts().catalogRuntime().port();
+        return host.catalogRuntime().port();
     }
 
     @Override

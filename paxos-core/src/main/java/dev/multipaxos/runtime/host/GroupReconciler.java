@@ -1,7 +1,14 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.GroupType;
+import dev.multipaxos.HostListener;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
+import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.runtime.host.journal.SharedJournal;
+import dev.multipaxos.runtime.host.journal.StorageJob;
+import dev.multipaxos.runtime.host.monitor.GroupWarnings;
+import dev.multipaxos.runtime.loop.ListenerQueue;
+import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -24,6 +31,19 @@ import org.slf4j.Logger;
  */
 final class GroupReconciler {
 
+    /** The components of the host that this class uses. */
+    record Parts(
+            HostSettings settings,
+            Mailbox<HostLoop> mailbox,
+            SharedJournal journal,
+            StorageJob storage,
+            Catalog catalog,
+            ListenerQueue<HostListener> herald,
+            GroupWarnings warnings,
+            int self,
+            HostedGroup.Parts groups,
+            HostedType.Parts types) {}
+
     private static final Logger LOG = NodeLog.of(GroupReconciler.class);
 
     /**
@@ -38,7 +58,7 @@ final class GroupReconciler {
             "witness", name -> new WitnessStateMachine(), WitnessStateMachine.CODEC, WitnessStateMachine.CODEC);
 
     private final HostLoop loop;
-    private final HostParts host;
+    private final Parts host;
     private final Map<String, HostedType<?, ?, ?>> types = new TreeMap<>();
     private final @Nullable HostedType<?, ?, ?> witness; // On a witness, this replaces the type of every group.
     private final Map<Integer, HostedGroup<?, ?, ?>> byId = new ConcurrentHashMap<>();
@@ -50,11 +70,11 @@ final class GroupReconciler {
     private final Set<HostedGroup<?, ?, ?>> unseeded = new HashSet<>(); // The groups that are ready for an upload.
     private boolean isCurrent;
 
-    GroupReconciler(HostLoop loop, HostParts host) {
+    GroupReconciler(HostLoop loop, Parts host) {
         this.loop = loop;
         this.host = host;
-        this.witness = host.settings().isWitness() ? new HostedType<>(host, WITNESS) : null;
-        host.settings().types().forEach(type -> types.put(type.name(), new HostedType<>(host, type)));
+        this.witness = host.settings().isWitness() ? new HostedType<>(host.types(), WITNESS) : null;
+        host.settings().types().forEach(type -> types.put(type.name(), new HostedType<>(host.types(), type)));
     }
 
     @Nullable
@@ -143,7 +163,7 @@ final class GroupReconciler {
                     () -> LOG.warn("{}, or move the group. The group is not running on this host", missing));
             return;
         }
-        HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, type, entry, own);
+        HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, host.groups(), type, entry, own);
         byId.put(entry.id(), group);
         // A restored directory has placements before its host has announced itself. They wait for the announcement,
         // which binds the host id to this directory; otherwise a host could vote, be restored again, and vote without

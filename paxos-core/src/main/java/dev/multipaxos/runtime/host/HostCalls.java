@@ -3,13 +3,20 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.GroupType;
+import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.Timing;
+import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.execution.CallFuture;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
+import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.loop.NodeThread;
+import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.Answer;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -34,6 +41,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HostCalls {
 
+    /** The components of the host that this class uses. */
+    record Parts(
+            HostSettings settings,
+            Limits limits,
+            TimeSource time,
+            WorkerPools workerPools,
+            Catalog catalog,
+            RequestBudget requestBudget,
+            Callbacks callbacks,
+            int self,
+            Timing timing,
+            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode) {}
+
     /** The maximum time that a call waits for groups to move. The moves continue even after the call has timed out. */
     private static final Duration MOVE_DEADLINE = Duration.ofHours(1);
 
@@ -44,15 +64,15 @@ public final class HostCalls {
     private static final int RETRY_HEARTBEATS = 4;
 
     private final HostLoop loop;
-    private final HostParts host;
+    private final Parts host;
     private final Catalog catalog;
     private final BooleanSupplier isExecuting;
     private final Map<String, Integer> early = new ConcurrentHashMap<>(); // Waiting calls per unopened group.
     private final AtomicReference<@Nullable Long> upgradeDueNanos = new AtomicReference<>();
 
-    HostCalls(HostLoop loop) {
+    HostCalls(HostLoop loop, Parts host) {
         this.loop = loop;
-        this.host = loop.parts();
+        this.host = host;
         this.catalog = host.catalog();
         this.isExecuting = () -> NodeThread.isDoing(host.workerPools().apply());
     }

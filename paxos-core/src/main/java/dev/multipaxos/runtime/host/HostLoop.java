@@ -5,8 +5,11 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.host.backup.ProposalPause;
+import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.runtime.host.monitor.HostMonitor;
+import dev.multipaxos.runtime.host.workers.WorkerPool;
+import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.LoopEvent;
@@ -53,12 +56,13 @@ final class HostLoop implements Job, HostMonitor.Source {
      */
     private static final int HANG_ELECTIONS = 8;
 
-    private final HostParts parts;
+    private final HostAssembly parts;
     private final Peers peers;
     private final TickScheduler tickScheduler;
     private final GroupReconciler groupReconciler;
     private final CatalogDriver catalog;
     private final LeaderBalancer leaderBalancer;
+    private final HostCalls calls;
     private final Clients clients;
     private final SlotPaths slotPaths;
     private final ProposalWindow window;
@@ -87,7 +91,7 @@ final class HostLoop implements Job, HostMonitor.Source {
     private DiskSpace.Level spaceLevel = DiskSpace.Level.PLENTY;
     private boolean isSpaceLevelDisputed;
 
-    HostLoop(HostParts parts) {
+    HostLoop(HostAssembly parts) {
         this.parts = parts;
         this.tickNanos = parts.timing().tick().toNanos();
         this.heartbeatNanos = tickNanos * parts.timing().heartbeatTicks();
@@ -99,14 +103,15 @@ final class HostLoop implements Job, HostMonitor.Source {
         this.balancedNanos = nowNanos;
         this.crowdedNanos = nowNanos - heartbeatNanos;
 
-        this.peers = new Peers(parts);
+        this.peers = new Peers(parts.forPeers());
         this.slotPaths = new SlotPaths(parts.catalogNode().assembly().handshake());
         this.window = new ProposalWindow(parts.mailbox()::poke, parts.timing(), nowNanos);
         this.tickScheduler = new TickScheduler(parts.time(), parts.timing());
-        this.groupReconciler = new GroupReconciler(this, parts);
-        this.catalog = new CatalogDriver(this, parts);
-        this.clients = new Clients(this, groupReconciler);
-        this.leaderBalancer = new LeaderBalancer(parts, peers);
+        this.groupReconciler = new GroupReconciler(this, parts.forGroupReconciler());
+        this.catalog = new CatalogDriver(this, parts.forCatalogDriver());
+        this.calls = new HostCalls(this, parts.forHostCalls());
+        this.clients = new Clients(this, parts.forClients(), groupReconciler);
+        this.leaderBalancer = new LeaderBalancer(parts.forLeaderBalancer(), peers);
         this.monitor = new HostMonitor(
                 this,
                 parts.catalogNode(),
@@ -322,16 +327,20 @@ final class HostLoop implements Job, HostMonitor.Source {
         return runningNanos / 1_000_000;
     }
 
+    int heartbeatTicks() {
+        return parts.timing().heartbeatTicks();
+    }
+
+    Catalog catalogEntries() {
+        return parts.catalog();
+    }
+
     long electionNanos() {
         return electionNanos;
     }
 
     long nowNanos() {
         return nowNanos;
-    }
-
-    HostParts parts() {
-        return parts;
     }
 
     Peers peers() {
@@ -360,6 +369,10 @@ final class HostLoop implements Job, HostMonitor.Source {
 
     LeaderBalancer leaderBalancer() {
         return leaderBalancer;
+    }
+
+    HostCalls calls() {
+        return calls;
     }
 
     Clients clients() {

@@ -17,6 +17,8 @@ import dev.multipaxos.runtime.host.catalog.CatalogMachine;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.host.monitor.GroupWarnings;
+import dev.multipaxos.runtime.host.workers.WorkerPool;
+import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.journal.JournalWrites;
 import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.BatchQueue;
@@ -60,17 +62,17 @@ public final class HostRuntime {
     private static final Logger LOG = LoggerFactory.getLogger(HostRuntime.class);
     private static final int QUEUED_EVENTS_MAX = 100_000;
 
-    private final HostParts parts;
+    private final HostAssembly parts;
     private final HostLoop loop;
     private final HostCalls calls;
     private final NodeThreads threads;
     private final AtomicBoolean closing = new AtomicBoolean(); // Whether a thread was started to close the host.
     private boolean released; // guarded by this
 
-    private HostRuntime(HostParts parts) {
+    private HostRuntime(HostAssembly parts) {
         this.parts = parts;
         this.loop = new HostLoop(parts);
-        this.calls = new HostCalls(loop);
+        this.calls = loop.calls();
         this.threads = new NodeThreads(parts.self(), parts.settings().loader());
         loop.catalog().checkRole();
         loop.groupReconciler().follow();
@@ -109,7 +111,7 @@ public final class HostRuntime {
     public static HostRuntime open(HostSettings settings, TimeSource time) throws IOException {
         Mailbox<HostLoop> mailbox = new Mailbox<>(settings.limits().arrivingBytes());
         HostTransport transport = new HostTransport(settings.transport(), mailbox);
-        HostParts parts = null;
+        HostAssembly parts = null;
         try {
             parts = assemble(settings, time, mailbox, transport);
             HostRuntime host = new HostRuntime(parts);
@@ -125,7 +127,7 @@ public final class HostRuntime {
         }
     }
 
-    private static HostParts assemble(
+    private static HostAssembly assemble(
             HostSettings settings, TimeSource time, Mailbox<HostLoop> mailbox, HostTransport transport)
             throws IOException {
         BatchQueue<JournalWrites> writers = new BatchQueue<>();
@@ -175,7 +177,8 @@ public final class HostRuntime {
             }
         });
         Limits limits = completed.limits();
-        WorkerPools workerPools = new WorkerPools(settings.types().stream().anyMatch(GroupType::isStored));
+        WorkerPools workerPools =
+                new WorkerPools(settings.types().stream().anyMatch(GroupType::isStored), HostedType.class);
         StorageJob storage = new StorageJob(
                 journal,
                 writers,
@@ -183,7 +186,7 @@ public final class HostRuntime {
                 () -> mailbox.add(loop -> loop.catalog().onSweep()),
                 time);
         GroupWarnings warnings = new GroupWarnings(completed.node(), time);
-        return new HostParts(
+        return new HostAssembly(
                 settings,
                 limits,
                 time,

@@ -33,6 +33,7 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.stored.SnapshotCodec;
@@ -52,6 +53,16 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the result type
  */
 final class HostedType<S extends StateMachine<C, R>, C, R> {
+
+    /** The components of the host that this class uses. */
+    record Parts(
+            HostSettings settings,
+            Limits limits,
+            TimeSource time,
+            HostTransport transport,
+            int self,
+            Timing timing,
+            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode) {}
 
     /** After each start of the host, this many snapshots of this group type are verified by a test restore. */
     private static final int VERIFIED_SNAPSHOTS = 16;
@@ -76,7 +87,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             Codec<R> answers)
             implements GroupConfig<C, R> {}
 
-    private final HostParts host;
+    private final Parts host;
     private final GroupType<S, C, R> type;
     private final Meters meters;
     private final NodeListener listener;
@@ -87,7 +98,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     private volatile boolean makesNewOnes;
     private @Nullable BuildFingerprint program; // guarded by this
 
-    HostedType(HostParts host, GroupType<S, C, R> type) {
+    HostedType(Parts host, GroupType<S, C, R> type) {
         this.host = host;
         this.type = type;
         this.meters = new Meters(host.self(), host.time());

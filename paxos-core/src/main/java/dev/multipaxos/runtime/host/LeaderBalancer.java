@@ -1,5 +1,9 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.HostListener;
+import dev.multipaxos.Timing;
+import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.runtime.loop.ListenerQueue;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.util.ArrayList;
@@ -15,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * examined once a second. Owned by the loop.
  */
 final class LeaderBalancer {
+
+    /** The components of the host that this class uses. */
+    record Parts(Catalog catalog, ListenerQueue<HostListener> herald, int self, Timing timing) {}
 
     private static final int TRANSFERS_MAX = 100;
 
@@ -53,7 +60,7 @@ final class LeaderBalancer {
     /** The maximum number of transfers per second while this host is drained. */
     private static final int DRAIN_TRANSFERS_MAX = 500;
 
-    private final HostParts host;
+    private final Parts host;
     private final Map<Integer, Long> pinnedUntilNanos = new HashMap<>(); // By group id.
     private long drainedUntilNanos;
     private boolean isDrained;
@@ -62,7 +69,7 @@ final class LeaderBalancer {
     private long load;
     private long unevenChecks; // The number of consecutive checks that found an imbalance.
 
-    LeaderBalancer(HostParts host, Peers peers) {
+    LeaderBalancer(Parts host, Peers peers) {
         this.host = host;
         this.peers = peers;
         this.electionNanos = host.timing().electionTimeout().toNanos();

@@ -2,14 +2,19 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostStatus;
+import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.calls.StatusText;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.backup.PositionReport;
+import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.GroupFounding;
 import dev.multipaxos.runtime.host.journal.SeedUploads;
+import dev.multipaxos.runtime.host.journal.SharedJournal;
+import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
@@ -52,6 +57,16 @@ import org.jspecify.annotations.Nullable;
  * executed by that group's own admin service, as on a standalone node. Owned by the loop.
  */
 final class OperatorRequests {
+
+    /** The components of the host that this class uses. */
+    record Parts(
+            Limits limits,
+            Mailbox<HostLoop> mailbox,
+            SharedJournal journal,
+            Catalog catalog,
+            int self,
+            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode) {}
+
     private static final int PAGE_BYTES = 512 << 10;
 
     /** The number of catalog changes whose outcome is kept for operators to poll. */
@@ -61,7 +76,7 @@ final class OperatorRequests {
     private record Ticket(String client, int number) {}
 
     private final HostLoop loop;
-    private final HostParts host;
+    private final Parts host;
     private final HostCalls calls;
     private final Map<Ticket, CompletableFuture<?>> changes = new HashMap<>();
     private final SeedUploads uploads;
@@ -70,11 +85,11 @@ final class OperatorRequests {
     private final Clients clients;
     private final AuthorizerCalls authorizer;
 
-    OperatorRequests(HostLoop loop, GroupReconciler groups, Clients clients, AuthorizerCalls authorizer) {
+    OperatorRequests(HostLoop loop, Parts host, GroupReconciler groups, Clients clients, AuthorizerCalls authorizer) {
         this.loop = loop;
-        this.host = loop.parts();
+        this.host = host;
         this.uploads = new SeedUploads(host.journal());
-        this.calls = new HostCalls(loop);
+        this.calls = loop.calls();
         // Tickets differ between runs of the host, so that an operator never gets the outcome of another change.
         this.lastTicket = new SplittableRandom(host.catalogNode().identity().bootCount()).nextInt(1 << 30);
         this.groups = groups;

@@ -1,8 +1,12 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.Timing;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
 import dev.multipaxos.wire.peer.Envelope;
@@ -21,6 +25,13 @@ import org.slf4j.LoggerFactory;
  */
 final class Peers {
 
+    /** The components of the host that this class uses. */
+    record Parts(
+            HostTransport transport,
+            SharedJournal journal,
+            Timing timing,
+            GroupRuntime<CatalogCommand, CatalogCommand.Answer> catalogNode) {}
+
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
 
     /**
@@ -34,7 +45,7 @@ final class Peers {
 
     private static final int BEATS_AT_ONCE_MAX = 32;
 
-    private final HostParts host;
+    private final Parts host;
     private final NodeIdentity self;
     private final int electionTicks;
     private final Map<Integer, Peer> all = new TreeMap<>();
@@ -44,7 +55,7 @@ final class Peers {
     private int timeoutGrowth; // Rises whenever a host has timed out, but later proves to have been merely slow.
     private boolean wasAble = true;
 
-    Peers(HostParts host) {
+    Peers(Parts host) {
         this.host = host;
         this.self = host.catalogNode().identity();
         this.electionTicks = host.timing().electionTicks();

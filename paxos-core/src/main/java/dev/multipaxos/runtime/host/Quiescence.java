@@ -8,6 +8,8 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -24,7 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Quiescence {
 
-    private final HostParts host;
+    private final GroupRuntime<?, ?> catalogNode;
+    private final Catalog catalog;
+    private final int self;
     private final Peers peers;
     private final GroupAssembly node;
     private final Replica replica;
@@ -33,8 +37,10 @@ final class Quiescence {
     private boolean isOrphaned = true; // Whether there is no leader to wait for.
     private @Nullable Claim claimed;
 
-    Quiescence(HostParts host, Peers peers, GroupAssembly node, GroupEntry entry) {
-        this.host = host;
+    Quiescence(GroupRuntime<?, ?> catalogNode, Catalog catalog, Peers peers, GroupAssembly node, GroupEntry entry) {
+        this.catalogNode = catalogNode;
+        this.catalog = catalog;
+        this.self = catalogNode.identity().node();
         this.peers = peers;
         this.node = node;
         this.replica = node.driver().replica();
@@ -42,7 +48,7 @@ final class Quiescence {
         // A group may be created while a member is offline. It therefore uses the feature levels that all hosts
         // support,
         // even if some of its members have not reported their own levels yet.
-        ClusterFeatureLevels agreed = host.catalogNode().assembly().execution().levels();
+        ClusterFeatureLevels agreed = catalogNode.assembly().execution().levels();
         node.featureLevelUpgrade().trust(agreed);
     }
 
@@ -60,19 +66,17 @@ final class Quiescence {
      * node is about to process its input.
      */
     void meet() {
-        long epoch = peers.epoch() + host.catalog().roleChanges();
+        long epoch = peers.epoch() + catalog.roleChanges();
         if (metEpoch == epoch) {
             return;
         }
         metEpoch = epoch;
         for (Placement other : entry.placements()) {
             learnRole(other);
-            if (other.host() != host.self()
-                    && peers.get(other.host()).lastStatus().life() != 0) {
+            if (other.host() != self && peers.get(other.host()).lastStatus().life() != 0) {
                 // The members of a group perform no handshake. They use the handshake of the catalog with the other
                 // host.
-                node.handshake()
-                        .borrow(other.member(), host.catalogNode().assembly().handshake(), other.host());
+                node.handshake().borrow(other.member(), catalogNode.assembly().handshake(), other.host());
                 node.gate().reachable(other.member(), isInTouch(other.member()));
             }
         }
@@ -87,9 +91,9 @@ final class Quiescence {
      * digests. A witness can become a full host but not the reverse, so the full role gets the higher boot count.
      */
     private void learnRole(Placement other) {
-        boolean isWitness = host.catalog().isWitness(other.host());
+        boolean isWitness = catalog.isWitness(other.host());
         if (isWitness != (node.addresses().kind(other.member()) == Contact.Kind.WITNESS)) {
-            String address = Long.toHexString(host.catalogNode().identity().cluster());
+            String address = Long.toHexString(catalogNode.identity().cluster());
             Contact.Kind kind = isWitness ? Contact.Kind.WITNESS : Contact.Kind.STATE;
             node.addresses().learn(new Contact(other.member(), address, isWitness ? 1 : 2, 0, kind, ""));
         }
@@ -97,7 +101,7 @@ final class Quiescence {
 
     private boolean isInTouch(int member) {
         int on = Placement.hostOf(member);
-        return on == host.self() ? member == replica.self() : peers.get(on).isInTouch();
+        return on == self ? member == replica.self() : peers.get(on).isInTouch();
     }
 
     // ---- while this host leads
@@ -128,7 +132,7 @@ final class Quiescence {
 
     private void sendToAll(Claim claim) {
         for (Placement other : entry.placements()) {
-            if (other.host() != host.self()) {
+            if (other.host() != self) {
                 peers.get(other.host()).outgoingClaims().make(claim);
             }
         }
@@ -187,8 +191,7 @@ final class Quiescence {
     private @Nullable Claim highestClaim(boolean inTouch) {
         Claim highest = null;
         for (Placement other : entry.placements()) {
-            Claim claim =
-                    other.host() == host.self() ? null : peers.get(other.host()).claim(entry.id());
+            Claim claim = other.host() == self ? null : peers.get(other.host()).claim(entry.id());
             if (claim != null
                     && claim.ballot().node() == other.member()
                     && isInTouch(other.member()) == inTouch
@@ -249,13 +252,13 @@ final class Quiescence {
         int first = 0;
         long highest = Long.MIN_VALUE;
         for (Placement one : entry.placements()) {
-            Peer peer = one.host() == host.self() ? null : peers.get(one.host());
+            Peer peer = one.host() == self ? null : peers.get(one.host());
             if (peer != null && peer.isInTouch() && peer.lacksClaims()) {
                 return false;
             }
             boolean can = isInTouch(one.member())
                     && replica.register().isMember(one.member())
-                    && !host.catalog().isWitness(one.host())
+                    && !catalog.isWitness(one.host())
                     && (peer == null ? peers.isAble() : peer.lastStatus().able());
             long rank = one.host() == entry.preferred()
                     ? Long.MAX_VALUE

@@ -6,6 +6,7 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
+import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -55,7 +56,7 @@ final class ReplicaMover {
      * {@return the change that the leader should request, or null if no change is needed} The result is also null if a
      * new member has not contacted the leader yet, or cannot participate.
      */
-    static Input.@Nullable Change next(HostParts host, Peers peers, GroupEntry entry, Replica replica) {
+    static Input.@Nullable Change next(Catalog catalog, Peers peers, GroupEntry entry, Replica replica) {
         Register register = replica.register();
         if (!register.isSettled()
                 || lastChange(register) >= entry.change().number()
@@ -65,8 +66,8 @@ final class ReplicaMover {
         List<Voter> voters = new ArrayList<>();
         List<Integer> unable = new ArrayList<>();
         for (Placement one : entry.staying()) {
-            HostEntry known = host.catalog().host(one.host());
-            boolean isAble = one.host() == host.self()
+            HostEntry known = catalog.host(one.host());
+            boolean isAble = one.host() == Placement.hostOf(replica.self())
                     ? peers.isAble()
                     : peers.get(one.host()).isInTouch()
                             && peers.get(one.host()).lastStatus().able();

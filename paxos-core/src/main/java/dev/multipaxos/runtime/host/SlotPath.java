@@ -7,6 +7,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.runtime.host.workers.NodeWork;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;

@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.sim;
 import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.runtime.host.HostRuntime;
-import dev.multipaxos.runtime.host.WorkerPool;
+import dev.multipaxos.runtime.host.workers.WorkerPool;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;

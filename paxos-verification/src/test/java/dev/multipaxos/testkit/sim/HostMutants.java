@@ -268,14 +268,14 @@ final class HostMutants {
                                 "int SHARE = 1")
                         .foundBy(SHARING + "an_overloaded_group_does_not_starve_other_groups"),
                 Mutant.runtime(
-                                "host/NodeWork",
+                                "host/workers/NodeWork",
                                 "SLOW_GROUP_KEEPS_ITS_THREAD",
                                 "a busy state machine never yields its thread to other groups",
                                 "SHARE_NANOS = 1_000_000",
                                 "SHARE_NANOS = Long.MAX_VALUE")
                         .foundBy(SHARING + "a_slow_state_machine_yields_its_thread_to_other_groups"),
                 Mutant.runtime(
-                                "host/WorkerPool",
+                                "host/workers/WorkerPool",
                                 "APPLIED_BY_TWO_THREADS",
                                 "a task is queued again while a thread is running it",
                                 "int served = runRequests.get();",

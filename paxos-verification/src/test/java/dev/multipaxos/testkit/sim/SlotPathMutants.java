@@ -81,14 +81,14 @@ final class SlotPathMutants {
                                 "return true ||")
                         .foundBy(TEST + "a_lost_proposal_is_resent"),
                 Mutant.runtime(
-                                "host/HostedGroup",
+                                "host/RunningGroup",
                                 "STEADY_GROUP_MISSES_DEADLINE",
                                 "a steady group is not visited when a command's deadline passes",
                                 "long deadlineNanos = node.nanosToDeadline(now);",
                                 "long deadlineNanos = Long.MAX_VALUE;")
                         .foundBy(TEST + "a_command_of_a_steady_group_fails_at_its_deadline"),
                 Mutant.runtime(
-                                "host/HostedGroup",
+                                "host/RunningGroup",
                                 "TRANSFER_WAITS_FOR_CALM",
                                 "a leadership transfer makes no progress while its group is busy",
                                 "if (node.transfersLeadership())",

@@ -1,17 +1,18 @@
-package dev.multipaxos.runtime.host;
+package dev.multipaxos.runtime.host.workers;
 
 import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.StorageException;
 
 /** Schedules a node's jobs on the host's shared threads whenever the jobs have work. */
-final class NodeWork {
+public final class NodeWork {
 
     /** The time slice of one state machine. When the slice is used up, the thread moves on to the next group. */
     private static final long SHARE_NANOS = 1_000_000;
 
     private static final int TASKS_AT_ONCE = 16;
 
-    private final HostParts host;
+    private final TimeSource time;
     private final PooledGroup pooledGroup;
     private final GroupAssembly node;
     private final WorkerPool.Task apply;
@@ -23,18 +24,24 @@ final class NodeWork {
     private volatile long transferDueNanos = Long.MAX_VALUE;
     private volatile long executingSinceNanos; // 0 while the state machine is idle
 
-    NodeWork(HostParts host, PooledGroup pooledGroup, GroupAssembly node, WorkerPool applying, WorkerPool checking) {
-        this.host = host;
+    public NodeWork(
+            WorkerPools pools,
+            TimeSource time,
+            PooledGroup pooledGroup,
+            GroupAssembly node,
+            WorkerPool applying,
+            WorkerPool checking) {
+        this.time = time;
         this.pooledGroup = pooledGroup;
         this.node = node;
         this.apply = applying.task(pooledGroup, this::apply);
         this.check = checking.task(pooledGroup, node.check()::workOff);
-        this.catchUp = host.workerPools().catchUp().task(pooledGroup, this::catchUp);
-        this.transfer = host.workerPools().transfer().task(pooledGroup, this::transfer);
+        this.catchUp = pools.catchUp().task(pooledGroup, this::catchUp);
+        this.transfer = pools.transfer().task(pooledGroup, this::transfer);
     }
 
     /** Schedules the work that one iteration of the node's event loop has produced. Only the loop may call this. */
-    void afterTurn(long nowNanos) {
+    public void afterTurn(long nowNanos) {
 
         if (node.apply().hasTasks()) {
             apply.scheduleAfterPush();
@@ -55,12 +62,12 @@ final class NodeWork {
     }
 
     /** Schedules the state machine, which has been given slots outside a turn. Only the loop may call this. */
-    void scheduleApply() {
+    public void scheduleApply() {
         apply.scheduleAfterPush();
     }
 
     /** {@return the nanoseconds until a transfer must be checked; {@link Long#MAX_VALUE} if never} */
-    long dueInNanos(long nowNanos) {
+    public long dueInNanos(long nowNanos) {
         long due = transferDueNanos;
         return due == Long.MAX_VALUE ? due : due - nowNanos;
     }
@@ -68,24 +75,24 @@ final class NodeWork {
     /**
      * {@return how long the state machine has been running without returning, in nanoseconds} Any thread may call this.
      */
-    long executingNanos(long nowNanos) {
+    public long executingNanos(long nowNanos) {
         long since = executingSinceNanos;
         return since == 0 ? 0 : Math.max(0, nowNanos - since);
     }
 
     /** Stops starting new work, and releases the resources held by transfers. Any thread may call this. */
-    void stop() {
+    public void stop() {
         stopped = true;
         transfer.scheduleNow();
     }
 
     private void apply() {
-        long begun = host.time().nanoTime();
+        long begun = time.nanoTime();
         executingSinceNanos = begun | 1;
         try {
             while (!stopped && node.apply().hasWork()) {
                 node.apply().work(TASKS_AT_ONCE);
-                if (host.time().nanoTime() - begun >= SHARE_NANOS) {
+                if (time.nanoTime() - begun >= SHARE_NANOS) {
                     apply.scheduleNow();
                     break;
                 }

@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.host;
+package dev.multipaxos.runtime.host.workers;
 
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.NodeLog;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class WorkerPool implements Job {
 
     /** The work of one group. A task runs on only one thread at a time, but may run on a different thread each time. */
-    final class Task {
+    public final class Task {
         private final PooledGroup group;
         private final Work work;
         private final AtomicInteger runRequests = new AtomicInteger(); // Positive while the task is queued or running.
@@ -27,14 +27,14 @@ public final class WorkerPool implements Job {
         }
 
         /** Schedules the task to run after the next {@link WorkerPool#push}. Only the loop may call this. */
-        void scheduleAfterPush() {
+        public void scheduleAfterPush() {
             if (runRequests.getAndIncrement() == 0) {
                 scheduled.add(this);
             }
         }
 
         /** Schedules the task immediately. */
-        void scheduleNow() {
+        public void scheduleNow() {
             if (runRequests.getAndIncrement() == 0) {
                 add(this);
             }
@@ -59,7 +59,7 @@ public final class WorkerPool implements Job {
     }
 
     /** The body of a task. Any exception stops the task's group. */
-    interface Work {
+    public interface Work {
         void run() throws Exception;
     }
 
@@ -70,11 +70,11 @@ public final class WorkerPool implements Job {
     private final ArrayDeque<Task> queue = new ArrayDeque<>(); // guarded by this
     private boolean finished; // guarded by this
 
-    WorkerPool(String name, boolean runsApplicationCode) {
+    public WorkerPool(String name, boolean runsApplicationCode) {
         this(name, runsApplicationCode, thread -> true);
     }
 
-    WorkerPool(String name, boolean runsApplicationCode, Predicate<Thread> mayTouchStorage) {
+    public WorkerPool(String name, boolean runsApplicationCode, Predicate<Thread> mayTouchStorage) {
         this.mayTouchStorage = mayTouchStorage;
         this.name = name;
         this.runsApplicationCode = runsApplicationCode;
@@ -84,12 +84,12 @@ public final class WorkerPool implements Job {
         return name;
     }
 
-    Task task(PooledGroup group, Work work) {
+    public Task task(PooledGroup group, Work work) {
         return new Task(group, work);
     }
 
     /** Queues the tasks that the loop has scheduled. Only the loop may call this. */
-    void push() {
+    public void push() {
         if (!scheduled.isEmpty()) {
             synchronized (this) {
                 scheduled.forEach(this::add);
@@ -104,7 +104,7 @@ public final class WorkerPool implements Job {
     }
 
     /** Stops the threads after their current tasks. */
-    synchronized void finish() {
+    public synchronized void finish() {
         finished = true;
         notifyAll();
     }

@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.host;
+package dev.multipaxos.runtime.host.workers;
 
 import dev.multipaxos.runtime.loop.NodeLog;
 
@@ -6,7 +6,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
  * A node that runs on a host's shared threads. The node belongs either to an application's group or to the catalog, the
  * group that lists all other groups. Thread-safe.
  */
-interface PooledGroup extends NodeLog.GroupLogContext {
+public interface PooledGroup extends NodeLog.GroupLogContext {
 
     /** Asks the host's event loop to process the node's pending input soon. */
     void requestTurn();

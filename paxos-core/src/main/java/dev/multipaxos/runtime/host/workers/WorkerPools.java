@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.host;
+package dev.multipaxos.runtime.host.workers;
 
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.execution.ApplicationCode;
@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  *     separate pool keeps them from waiting for a large snapshot
  * @param largeSnapshots writes the other snapshots
  */
-record WorkerPools(
+public record WorkerPools(
         WorkerPool apply,
         WorkerPool catalog,
         WorkerPool check,
@@ -30,20 +30,22 @@ record WorkerPools(
         WorkerPool smallSnapshots,
         WorkerPool largeSnapshots) {
 
-    static final int APPLY_THREADS =
+    public static final int APPLY_THREADS =
             Math.max(2, Math.min(16, Runtime.getRuntime().availableProcessors()));
 
     /**
      * Creates the pools. A hanging apply thread keeps the data directory locked only if it might access stored data: it
      * is opening a group or restoring a snapshot, or some state machine has its own store.
+     *
+     * @param opener the class that opens groups
      */
-    WorkerPools(boolean hasStores) {
+    public WorkerPools(boolean hasStores, Class<?> opener) {
         this(
                 new WorkerPool(
                         "apply",
                         true,
                         thread -> hasStores
-                                || ApplicationCode.isIn(thread, HostedType.class)
+                                || ApplicationCode.isIn(thread, opener)
                                 || ApplicationCode.isIn(thread, SnapshotRestorer.class)),
                 new WorkerPool("catalog", false),
                 new WorkerPool("check", true),
@@ -53,12 +55,12 @@ record WorkerPools(
                 new WorkerPool("snapshot-large", true));
     }
 
-    List<WorkerPool> all() {
+    public List<WorkerPool> all() {
         return List.of(apply, catalog, check, catchUp, transfer, smallSnapshots, largeSnapshots);
     }
 
     /** Queues the tasks that the loop has scheduled. */
-    void push() {
+    public void push() {
         apply.push();
         catalog.push();
         check.push();
@@ -67,7 +69,7 @@ record WorkerPools(
     }
 
     /** {@return the threads, not started} */
-    List<Thread> threads(int host, Consumer<Throwable> failed) {
+    public List<Thread> threads(int host, Consumer<Throwable> failed) {
 
         List<Thread> threads = new ArrayList<>();
         for (WorkerPool workerPool : all()) {

@@ -1,0 +1,311 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.runtime.host.workers.NodeWork;
+import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.journal.SharedWrites;
+import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A group from the moment it is open until it stops. This class decides which kind of turn the group runs, passes the
+ * output to the host's threads, and decides when the group needs its next visit. Owned by the loop.
+ */
+final class RunningGroup {
+    /**
+     * A group is calm if its only remaining work is to execute a few slots, which must total less than this many bytes.
+     * The backlog of a calm group is not added to the host's backlog.
+     */
+    private static final int FEW_BYTES = 8 << 10;
+
+    /** A steady group may exceed its share of the memory for executed slots by this many bytes. */
+    private static final int STEADY_BYTES = 64 << 10;
+
+    private final HostLoop loop;
+    private final HostedGroup<?, ?, ?> owner;
+    private final GroupAssembly parts;
+    private final GroupLoop node;
+    private final Replica replica;
+    private final Applier apply;
+    private final JournalWriter journal;
+    private final NodeWork work;
+    private final Quiescence quiescence;
+    private final TickScheduler.Place place;
+    private final GroupView view;
+
+    private boolean isMoving;
+    private @Nullable Runnable afterSnapshot;
+    private long applyBytes; // The backlog of the state machine that was last reported to the loop.
+    private @Nullable SlotPath path; // Null unless the group is steady.
+    private boolean watchesDisk;
+    private int reported; // The number of the last move that was reported to the catalog.
+
+    RunningGroup(
+            HostLoop loop,
+            HostedGroup<?, ?, ?> owner,
+            GroupAssembly parts,
+            GroupLoop node,
+            NodeWork work,
+            Quiescence quiescence) {
+        this.loop = loop;
+        this.owner = owner;
+        this.parts = parts;
+        this.node = node;
+        this.replica = parts.driver().replica();
+        this.apply = parts.apply();
+        this.journal = parts.storage().writer();
+        this.work = work;
+        this.quiescence = quiescence;
+        this.place = owner.place();
+        this.view = owner.view();
+        this.isMoving = owner.entry().isMoving();
+    }
+
+    /** {@return how long the state machine has been running without returning} Any thread may call this. */
+    long executingNanos(long nowNanos) {
+        return work.executingNanos(nowNanos);
+    }
+
+    // ---- events
+
+    /** Takes a snapshot, and runs {@code then} after the attempt. */
+    void takeSnapshot(Runnable then) {
+        afterSnapshot = then;
+        parts.snapshots().onDue();
+        owner.enqueue();
+    }
+
+    /** Handles a change to the group's catalog entry. */
+    void follow(GroupEntry now) {
+        isMoving = now.isMoving();
+        leavePath();
+        quiescence.follow(now);
+        loop.tickScheduler().wake(place);
+    }
+
+    /** Queues a frame from another member for the next turn. */
+    void onFrame(int member, Bytes frame) {
+        if (path != null) {
+            path.pause();
+        }
+        parts.gate().onPeer(member, frame);
+        owner.enqueue();
+    }
+
+    /** Called after records of the group were written. */
+    void onWritten() {
+        if (path == null) {
+            owner.enqueue();
+        } else {
+            path.onWritten();
+        }
+    }
+
+    void onClaim(Claim claim) {
+        if (!quiescence.agreesWith(claim)) {
+            loop.tickScheduler().hurry(place);
+        }
+    }
+
+    /** Asks the storage thread to refresh the group's view of the free disk space, if that view differs from this level. */
+    void refreshDiskSpace(DiskSpace.Level level) {
+        if (journal.space().level() != level) {
+            watchesDisk = true;
+            leavePath();
+            ((SharedWrites.Queue) parts.storage()).refreshSpace();
+        }
+    }
+
+    /** Begins a leadership transfer, if this member is the leader. A visit must follow. */
+    void handOver(int member) {
+        leavePath();
+        node.handle(new Input.HandOver(member));
+        loop.tickScheduler().wake(place);
+    }
+
+    /** Ends the group's work after its member has stopped. */
+    void stop() {
+        closePath();
+        work.stop();
+        quiescence.withdraw();
+        count(0);
+        snapshotIsOver();
+    }
+
+    // ---- turns
+
+    /** {@return whether the group is on its {@link SlotPath}} */
+    boolean isSteady() {
+        return path != null;
+    }
+
+    /** {@return whether the group is steady, and has made progress since the last call} */
+    boolean isProgressing() {
+        return path != null && path.isProgressing();
+    }
+
+    /** Processes all input that has arrived for the group. */
+    void turn() {
+        long before = replica.top() + replica.chosenUpTo();
+        quiescence.meet();
+        DiskSpace.Level room = journal.space().level();
+        loop.onSpaceLevelSeen(room);
+        if (watchesDisk || !loop.isDiskHealthy() || isMoving) {
+            watchesDisk = !loop.isDiskHealthy() || room != DiskSpace.Level.PLENTY;
+            closePath();
+            node.visit(0, slotsInFlightMax());
+            loop.tickScheduler().wake(place);
+        } else {
+            node.turn(path == null ? slotsInFlightMax() : path.beginTurn());
+            if (node.transfersLeadership()) {
+                loop.tickScheduler().wake(place); // A transfer makes progress only in visits.
+            }
+            if (staysOnPath()) {
+                return;
+            }
+        }
+        if (holdsTooMuch()) {
+            loop.tickScheduler().wake(place);
+        }
+        boolean isCalm = node.isCalm() && node.backlogBytes() < FEW_BYTES;
+        afterTurn(isCalm);
+        long now = loop.nowNanos();
+        long calmNanos = isCalm ? Math.min(node.nanosToDeadline(now), work.dueInNanos(now)) : 0;
+        loop.tickScheduler().turned(place, replica.top() + replica.chosenUpTo() > before, calmNanos);
+    }
+
+    private int slotsInFlightMax() {
+        return loop.isCrowded() ? 1 : Batcher.SLOTS_IN_FLIGHT;
+    }
+
+    /** Completes the turn of a steady group on a busy host. Any other group is taken off its {@link SlotPath}. */
+    private boolean staysOnPath() {
+        if (!loop.isCrowded()) {
+            leavePath();
+            return false;
+        }
+        long now = loop.nowNanos();
+        long deadlineNanos = node.nanosToDeadline(now);
+        long visitNanos = Math.min(deadlineNanos, work.dueInNanos(now));
+        boolean isSteady = visitNanos > 0
+                && node.isSteady()
+                && replica.logBytes() <= loop.retainedBytesEach() + STEADY_BYTES
+                && (path == null || path.isCurrent());
+        if (isSteady && path == null) {
+            path = new SlotPath(loop, owner, parts, work);
+        }
+        if (!isSteady || path == null || !path.endTurn(node.followersWait())) {
+            leavePath();
+            return false;
+        }
+        afterTurn(true);
+        // A visit resends lost messages, so a leader that has not proposed for an election timeout gets one.
+        loop.tickScheduler()
+                .steady(place, replica.isLeader() ? Math.min(visitNanos, loop.electionNanos()) : visitNanos);
+        return true;
+    }
+
+    /** Takes the group off its path, and schedules the turn that must follow. */
+    private void leavePath() {
+        if (path != null) {
+            closePath();
+            owner.requestTurn();
+        }
+    }
+
+    private void closePath() {
+        if (path != null) {
+            path.close();
+            path = null;
+        }
+    }
+
+    private void count(long forApply) {
+        loop.addBacklog(forApply - applyBytes);
+        applyBytes = forApply;
+    }
+
+    private boolean holdsTooMuch() {
+        return replica.logBytes() > loop.retainedBytesEach() && replica.isExecutedInMemory();
+    }
+
+    /**
+     * If the group is calm, the apply thread does not wake the loop merely to report that the group's slots have been
+     * executed.
+     */
+    private void afterTurn(boolean isCalm) {
+        apply.wakeLoop(!isCalm);
+        if (!isCalm && apply.executedUpTo() >= replica.slotOut()) {
+            owner.requestTurn(); // The apply thread may have finished before the wake-up was requested.
+        }
+        quiescence.claim(false);
+        work.afterTurn(loop.nowNanos());
+        view.notice(replica, loop.nowNanos());
+        count(isCalm ? 0 : apply.backlogBytes());
+        if (afterSnapshot != null && !parts.snapshots().isTaking()) {
+            snapshotIsOver();
+        }
+    }
+
+    private void snapshotIsOver() {
+        if (afterSnapshot != null) {
+            loop.afterPush(afterSnapshot);
+            afterSnapshot = null;
+        }
+    }
+
+    /** Implements {@link HostedGroup#visit}. */
+    boolean visit() {
+        closePath();
+        quiescence.meet();
+        if (replica.slotOut() <= replica.chosenUpTo()) {
+            node.turn(slotsInFlightMax()); // This picks up the state machine's progress.
+        }
+        boolean isWanted = isMoving && replica.isLeader() && move();
+        boolean rests = !isWanted && node.isIdle() && quiescence.mayRest();
+        if (rests || holdsTooMuch()) {
+            node.handle(new Input.Shed());
+        }
+        node.visit(!rests && quiescence.advise() ? loop.heartbeatTicks() : 0, slotsInFlightMax());
+        afterTurn(false);
+        if (rests
+                && node.backlogBytes() == 0
+                && !replica.isExecutedInMemory()
+                && node.isIdle()
+                && quiescence.mayRest()) {
+            quiescence.claim(true);
+            node.shrink();
+            loop.tickScheduler()
+                    .rest(place, Math.min(node.dueInNanos(loop.nowNanos()), work.dueInNanos(loop.nowNanos())));
+        } else {
+            quiescence.claim(rests);
+            loop.tickScheduler().again(place);
+        }
+        return !rests;
+    }
+
+    /**
+     * Performs the leader's part of moving a replica to another host. Returns whether the move needs ticks to make
+     * progress.
+     */
+    private boolean move() {
+        GroupEntry entry = owner.entry();
+        int number = entry.change().number();
+        CatalogCommand report = ReplicaMover.report(entry, replica.register());
+        if (report != null && replica.register().isMember(replica.self()) && reported != number) {
+            reported = number;
+            loop.catalog().report(report);
+        }
+        Input.Change change = ReplicaMover.next(loop.catalogEntries(), loop.peers(), entry, replica);
+        node.handle(change == null ? new Input.Change(null) : change);
+        return change != null;
+    }
+}
