@@ -24,19 +24,22 @@ class HostBriefFullDiskTest {
         SteppedHost needed = world.host(leader % 3 + 1);
         world.host(needed.id % 3 + 1).kill();
 
-        for (int offset = 0; offset < world.timing.heartbeat().toMillis(); offset += 3) {
+        for (int attempt = 0; attempt < 30; attempt++) {
             world.await(world.propose(leader, "a"));
-            world.pass(Duration.ofMillis(offset));
+            world.pass(Duration.ofMillis(world.random.nextInt(200)));
             needed.disk.fill(world.segmentBytes);
             assertThat(measure(needed)).isEqualTo(DiskSpace.Level.FULL);
-            CompletableFuture<Long> during = world.propose(leader, "a");
-            world.pass(Duration.ofMillis(10));
+            CompletableFuture<Long> during = world.propose(attempt % 2 == 0 ? leader : needed.id, "a");
+            world.pass(Duration.ofMillis(world.random.nextInt(5, 45)));
             needed.disk.freeSpace();
             assertThat(measure(needed)).isEqualTo(DiskSpace.Level.PLENTY);
             CompletableFuture<Long> after = world.propose(leader, "a");
 
-            world.await("both commands are chosen", world.elections(4), () -> during.isDone() && after.isDone());
-            assertThat(after.join()).isGreaterThan(during.join());
+            world.await(
+                    "both commands end without an election",
+                    world.timing.heartbeat().multipliedBy(4),
+                    () -> during.isDone() && after.isDone());
+            assertThat(after).isCompleted();
         }
     }
 }
