@@ -40,7 +40,11 @@ module dev.multipaxos {
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.node to
             dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.peer to
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.session to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.snapshot to
             dev.multipaxos.testkit;
     exports dev.multipaxos.wire to
             dev.multipaxos.testkit,
