@@ -40,6 +40,7 @@ final class LeakCheckExclusions {
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse
             PaxosNode$Builder *
+            runtime.calls.Batcher slotsInFlightMax
             runtime.node.NodeThreads applications jobs
             transport.netty.client.Callbacks createdThreads
             transport.netty.io.EventLoops started
