@@ -61,6 +61,8 @@ final class Campaign {
             case FOLLOWING -> {
                 if (election.mayLead() && (election.isDue() || members.isAlone(learner.chosenUpTo() + 1))) {
                     preVote(effects);
+                } else if (election.isDue() && members.register().version() > 0 && election.takeHeartbeat()) {
+                    revealProgress(effects);
                 }
             }
             case PRE_VOTING -> {
@@ -123,6 +125,20 @@ final class Campaign {
         election.preVote(election.nextBallot(acceptor.promised()));
         askForPreVotes(effects);
         prepareIfPreVoted(effects);
+    }
+
+    /**
+     * Tells the other nodes how far the log is chosen, although this node may not campaign. A lagging member may not know
+     * that this node has become a member, and would then never ask it for a vote or for the missing slots. A pre-vote
+     * request carries that information, and changes no state of its receiver.
+     */
+    private void revealProgress(Effects effects) {
+        PreVote progress = new PreVote(election.nextBallot(acceptor.promised()), learner.chosenUpTo());
+        for (int seat = 0; seat < members.seats(); seat++) {
+            if (members.node(seat) != self && catchUp.knownOf(seat) < learner.chosenUpTo()) {
+                effects.send(members.node(seat), progress);
+            }
+        }
     }
 
     private void askForPreVotes(Effects effects) {

@@ -15,6 +15,14 @@ final class PlacementMutants {
 
     static List<Mutant> all() {
         return List.of(
+                Mutant.core(
+                                "Campaign",
+                                "WITNESS_KEEPS_QUIET",
+                                "a witness without a leader does not tell a lagging member how far the log is chosen",
+                                "revealProgress(effects);",
+                                "")
+                        .foundBy(
+                                "testkit.sim.HostWitnessFailoverTest.a_lagging_host_learns_from_the_witness_that_the_witness_has_become_a_member"),
                 Mutant.runtime(
                                 MACHINE,
                                 "CANCEL_SKIPS_THE_GROUP",
