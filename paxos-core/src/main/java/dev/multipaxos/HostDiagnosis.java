@@ -76,6 +76,16 @@ final class HostDiagnosis {
                         "Wait if the lag is decreasing; otherwise check the state machine, the disk and the CPU of this host");
             case GROUPS_UNDER_REPLICATED ->
                 problem(groups, "under-replicated", "Do not stop another host until the missing replicas are back");
+            case GROUPS_UNREACHABLE ->
+                problem(
+                        groups,
+                        "unreachable",
+                        "Start one of those hosts, and keep its directory even if it is being retired. If the hosts are lost, call forceRemove and restore the group from a backup");
+            case GROUPS_AWAITING_RESTORE ->
+                problem(
+                        groups,
+                        "waiting for restored data",
+                        "If no 'paxos restore --live' is running for the group, run that command again, or remove the group");
             case MOVES_STUCK ->
                 problem(
                         groups,

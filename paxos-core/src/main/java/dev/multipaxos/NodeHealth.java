@@ -75,6 +75,10 @@ public final class NodeHealth {
         GROUPS_UNDER_REPLICATED(false),
         /** Some groups have been moving for ten minutes, or for one minute to a host that is unreachable. */
         MOVES_STUCK(false),
+        /** Some groups have no reachable host with their data. Every host reports them. */
+        GROUPS_UNREACHABLE(false),
+        /** Some replicas on this host wait for the data of a restore into the running cluster. */
+        GROUPS_AWAITING_RESTORE(false),
         /** The replicas are placed less safely than requested; see {@link HostStatus#placementProblems}. */
         UNSAFE_PLACEMENT(false);
 
@@ -116,6 +120,8 @@ public final class NodeHealth {
                         GROUPS_LAGGING,
                         GROUPS_UNDER_REPLICATED,
                         MOVES_STUCK,
+                        GROUPS_UNREACHABLE,
+                        GROUPS_AWAITING_RESTORE,
                         UNSAFE_PLACEMENT -> true;
                 default -> false;
             };

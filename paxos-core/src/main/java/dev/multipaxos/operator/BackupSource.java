@@ -51,6 +51,9 @@ final class BackupSource implements RestoreSource {
     static BackupSource open(Path place, long upToSlot, long upToMillis, @Nullable BackupKeys keys) throws IOException {
         if (Files.isDirectory(place)) {
             return open(new BackupDirectory(place), upToSlot, upToMillis, keys);
+        } else if (Files.exists(place) && !Files.isRegularFile(place)) {
+            throw new IOException(
+                    place + " is not a regular file. A backup is read more than once, so save it to a file first");
         }
         FileCheck check = check(place, keys);
         if (!check.isIntact()) {
@@ -112,7 +115,7 @@ final class BackupSource implements RestoreSource {
         throw new IOException(directory.place() + " contains no "
                 + (!skipped.isEmpty()
                         ? "usable backup:\n  " + String.join("\n  ", skipped)
-                        : backups.isEmpty() ? "backup" : "backup that is old enough"));
+                        : backups.isEmpty() ? "backup" : "backup that is old enough" + describeOldest(backups.get(0))));
     }
 
     private static boolean isAfter(Path backup, long slot, long millis) {
@@ -322,4 +325,13 @@ final class BackupSource implements RestoreSource {
 
     @Override
     public void close() {}
+
+    private static String describeOldest(Path backup) {
+        try (BackupInput in = BackupInput.open(backup)) {
+            return ". The oldest, " + backup.getFileName() + ", is from "
+                    + Instant.ofEpochMilli(in.header().logTimeMillis());
+        } catch (IOException e) {
+            return ". The oldest cannot be read: " + e.getMessage();
+        }
+    }
 }

@@ -37,6 +37,8 @@ final class HostLogCopy {
     private final LogFileWriter files;
     private final EntryBuffer entries = new EntryBuffer(this::append);
     private final Set<Integer> gaps = new HashSet<>(); // The groups that needed a snapshot since the last report.
+    private final Set<Integer> restored = new HashSet<>(); // The groups that a restore has created.
+    private final Set<Integer> begun = new HashSet<>(); // The restored groups of which something has been copied.
     private @Nullable BackupHeader newest;
     private boolean isStarting; // Whether a backup is being taken that depends on no earlier file.
     private boolean hasStarted; // Whether logs have been copied in this run.
@@ -162,6 +164,11 @@ final class HostLogCopy {
     private void follow(HostBackupSource start) throws IOException {
         HostCopier copier = new HostCopier(probe, start.founding(), only, this::add);
         copier.resume(start);
+        start.scan().groups().stream()
+                .map(BackupScan.Found::entry)
+                .filter(group -> group.seed().slot() > 0)
+                .forEach(group -> restored.add(group.id()));
+        noteBegun(copier.groups());
         hasStarted = true;
         LagMonitor lag = new LagMonitor(
                 System::nanoTime,
@@ -197,6 +204,10 @@ final class HostLogCopy {
     private void add(BackupEntry entry) throws IOException {
         if (entry instanceof BackupEntry.Chunk chunk && chunk.isLast()) {
             gaps.add(chunk.group());
+        } else if (entry instanceof BackupEntry.Listing listing) {
+            listing.changed().groups().stream()
+                    .filter(group -> group.seed().slot() > 0)
+                    .forEach(group -> restored.add(group.id()));
         }
         entries.add(entry);
     }
@@ -243,11 +254,21 @@ final class HostLogCopy {
         Map<String, String> skipped = new HashMap<>();
         groups.stream()
                 .filter(group -> gaps.contains(group.id()))
+                // A restored group begins with a snapshot, so its first one skips nothing.
+                .filter(group -> begun.contains(group.id()) || !restored.contains(group.id()))
                 .forEach(group -> skipped.put(group.name(), "its log continues after a snapshot"));
         gaps.clear();
+        noteBegun(groups);
         if (!skipped.isEmpty()) {
             listener.event("WARNING: no host has the next slots of " + GroupNames.count(skipped.size())
                     + " any more, so the points in time in that gap cannot be restored:" + GroupNames.lines(skipped));
         }
+    }
+
+    private void noteBegun(List<GroupCursor> groups) {
+        begun.clear();
+        groups.stream()
+                .filter(group -> group.slot() > 0 && restored.contains(group.id()))
+                .forEach(group -> begun.add(group.id()));
     }
 }

@@ -193,4 +193,10 @@ final class NewMember {
         output.line("Then start all of them: member(" + node + ", " + QuorumLayout.expression(membership) + ")"
                 + (alpha == null ? "" : ", Limits.alpha " + alpha) + ". " + command);
     }
+
+    /** {@return whether the command line accepts everything that a restoration lacks} */
+    boolean accepts(Restoration restoration) {
+        return (allowIncomplete || restoration.shortfall().isEmpty())
+                && (allowInconsistent || restoration.inconsistency().isEmpty());
+    }
 }

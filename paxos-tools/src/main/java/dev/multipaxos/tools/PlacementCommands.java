@@ -4,6 +4,7 @@ import dev.multipaxos.operator.PlacementChanges;
 import dev.multipaxos.wire.PeerText;
 import java.io.IOException;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
@@ -25,6 +26,7 @@ final class PlacementCommands {
         public final Integer call() throws IOException {
             Output output = members.output();
             Cluster cluster = members.connection().cluster();
+            AtomicBoolean isFirst = new AtomicBoolean(true);
             String result = cluster.onTarget(target -> {
                 try {
                     return change(
@@ -32,7 +34,10 @@ final class PlacementCommands {
                             target.operator()
                                     .placement(
                                             cluster.addresses(),
-                                            moves -> output.progress("moves in progress: " + moves)));
+                                            moves -> output.progress("moves in progress: " + moves
+                                                    + (isFirst.getAndSet(false)
+                                                            ? ". If this number stops falling, 'paxos status' names the groups that cannot move"
+                                                            : ""))));
                 } catch (IllegalArgumentException e) {
                     throw new CommandFailed(CommandFailed.USAGE, String.valueOf(e.getMessage()));
                 }

@@ -97,10 +97,7 @@ final class RecoverCommand implements Callable<Integer> {
                 return 0;
             }
             printGroups(survivors, restoration);
-            return restoration.shortfall().isEmpty()
-                            && restoration.inconsistency().isEmpty()
-                    ? 0
-                    : CommandFailed.FAILED;
+            return member.accepts(restoration) ? 0 : CommandFailed.FAILED;
         }
     }
 
@@ -132,7 +129,8 @@ final class RecoverCommand implements Callable<Integer> {
                 .limit(restoration.warnings().size() - (counts.containsKey(RestoredGroup.State.UNCONFIRMED) ? 1 : 0))
                 .forEach(warning -> output.line("WARNING: " + warning));
         if (!restoration.shortfall().isEmpty()) {
-            output.line("INCOMPLETE: " + restoration.shortfall() + "\nTo recover the rest, add --allow-incomplete");
+            output.line("INCOMPLETE: " + restoration.shortfall()
+                    + (member.accepts(restoration) ? "" : "\nTo recover the rest, add --allow-incomplete"));
         }
         if (!restoration.inconsistency().isEmpty()) {
             output.line(

@@ -103,10 +103,7 @@ final class RestoreCommand implements Callable<Integer> {
                 return 0;
             }
             printSummary(place, restoration);
-            return restoration.shortfall().isEmpty()
-                            && restoration.inconsistency().isEmpty()
-                    ? 0
-                    : CommandFailed.FAILED;
+            return member.accepts(restoration) ? 0 : CommandFailed.FAILED;
         }
     }
 
@@ -152,13 +149,13 @@ final class RestoreCommand implements Callable<Integer> {
                     + RestoredGroups.extent(restoration) + ", " + layout);
             restoration.warnings().forEach(warning -> output.line("WARNING: " + warning));
             if (!restoration.shortfall().isEmpty()) {
-                output.line(
-                        "INCOMPLETE: " + restoration.shortfall() + ". To restore it anyway, add --allow-incomplete");
+                output.line("INCOMPLETE: " + restoration.shortfall()
+                        + (member.accepts(restoration) ? "" : ". To restore it anyway, add --allow-incomplete"));
             }
             RestoredGroups.printConsistency(restoration, output);
             if (!restoration.inconsistency().isEmpty()) {
                 output.line("INCONSISTENT: " + restoration.inconsistency()
-                        + ". To restore it anyway, add --allow-inconsistent");
+                        + (member.accepts(restoration) ? "" : ". To restore it anyway, add --allow-inconsistent"));
             }
             output.line("To restore this backup, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each"
                     + " member of a new cluster");

@@ -63,6 +63,14 @@ final class SnapshotCommand implements Callable<Integer> {
                             .toList()
                     : members.stream().map(id -> survey.member(target, id)).toList();
             selected.forEach(survey::reached); // Check all members before taking any snapshot.
+            for (int member : selected) {
+                if (target.isHosts() && isWitness(survey.answer(member))) {
+                    throw new CommandFailed(
+                            CommandFailed.FAILED,
+                            target.name(member)
+                                    + " is a witness, which has no state to take a snapshot of. It fetches the snapshots of the leaders when it needs them");
+                }
+            }
             boolean isComplete = true;
             for (int member : selected) {
                 String address = survey.reached(member);

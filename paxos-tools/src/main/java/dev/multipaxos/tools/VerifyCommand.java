@@ -28,7 +28,10 @@ final class VerifyCommand extends DirectoryCommand {
 
     @Override
     public Integer call() throws IOException {
-        if (BackupVerification.isBackup(directory())) {
+        if (Files.exists(directory()) && !Files.isDirectory(directory()) && !Files.isRegularFile(directory())) {
+            throw wrong(directory()
+                    + " is not a regular file. A backup is read more than once, so save it to a file first");
+        } else if (BackupVerification.isBackup(directory())) {
             return BackupVerification.run(directory(), FileBackupKeys.of(keys(), requireEncryption), output());
         } else if (!Files.exists(directory())) {
             throw wrong(directory() + " is not a directory or a backup file: it does not exist");

@@ -17,7 +17,9 @@ final class HostStatusGauges {
             Reason.STATE_MACHINE_HANGS,
             Reason.GROUPS_LAGGING,
             Reason.GROUPS_UNDER_REPLICATED,
-            Reason.MOVES_STUCK);
+            Reason.MOVES_STUCK,
+            Reason.GROUPS_UNREACHABLE,
+            Reason.GROUPS_AWAITING_RESTORE);
 
     private final StatusSource.OfHost source;
     private final MeterSet meterSet;

@@ -100,7 +100,7 @@ final class GroupReconciler {
         }
         while (isCurrent && !unfounded.isEmpty()) {
             HostedGroup<?, ?, ?> next = unfounded.remove();
-            if (!next.isStopped() && lacksSeed(next)) {
+            if (!next.isStopped() && next.awaitsData()) {
                 unseeded.add(next);
             } else {
                 open(next);
@@ -168,20 +168,11 @@ final class GroupReconciler {
         // A restored directory has placements before its host has announced itself. They wait for the announcement,
         // which binds the host id to this directory; otherwise a host could vote, be restored again, and vote without
         // its promises.
-        if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null && !lacksSeed(group)) {
+        if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null && !group.awaitsData()) {
             group.open();
         } else {
             (own.moves() == 0 ? unfounded : awaited).add(group);
         }
-    }
-
-    /** {@return whether a replica must not open, because an operator has yet to upload the data that it starts with} */
-    boolean lacksSeed(HostedGroup<?, ?, ?> group) {
-        long slot = group.entry().seed().slot();
-        int number = group.own().number();
-        return slot > 0
-                && group.own().moves() == 0
-                && !(host.journal().has(number) && host.journal().part(number).isSeeded(slot));
     }
 
     /** {@return whether a replica lacks its seed, and an up-to-date catalog lists the replica} */

@@ -41,14 +41,15 @@ final class GroupView {
         movedNanos = nowNanos;
     }
 
-    GroupSample sample(GroupStatus status, GroupEntry entry, long nowNanos) {
+    GroupSample sample(GroupStatus status, GroupEntry entry, boolean awaitsData, long nowNanos) {
         return new GroupSample(
                 status,
                 entry,
                 status.behindSlots() == 0 ? 0 : lagSeconds,
                 TimeUnit.NANOSECONDS.toSeconds(nowNanos - createdNanos),
                 TimeUnit.NANOSECONDS.toSeconds(nowNanos - movedNanos),
-                isRecovered);
+                isRecovered,
+                awaitsData);
     }
 
     void opened(long upTo, long nowNanos) {

@@ -397,8 +397,11 @@ public final class HostCalls {
                     failure,
                     false);
         } else if (isPlacedHere(type, name)) {
-            throw new PaxosException.Unavailable("the deadline passed before group \"" + name + "\" was open on host "
-                    + host.self() + "; a group that is new on this host waits for a majority of all hosts");
+            throw new PaxosException.Unavailable(
+                    "the deadline passed before group \"" + name + "\" was open on host " + host.self()
+                            + (group != null && group.awaitsData()
+                                    ? "; it waits for the data of a restore. If that restore was interrupted, run it again"
+                                    : "; a group that is new on this host waits for a majority of all hosts"));
         }
         throw notHere(type, name);
     }

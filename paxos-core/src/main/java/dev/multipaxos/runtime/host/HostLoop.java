@@ -331,7 +331,8 @@ final class HostLoop implements Job, HostMonitor.Source {
         return parts.timing().heartbeatTicks();
     }
 
-    Catalog catalogEntries() {
+    @Override
+    public Catalog catalogEntries() {
         return parts.catalog();
     }
 
@@ -425,7 +426,13 @@ final class HostLoop implements Job, HostMonitor.Source {
      */
     void stop(@Nullable Throwable cause) {
         if (ending.compareAndSet(null, new StopReason(parts.self(), cause)) && cause != null) {
-            if (cause instanceof PaxosException.StorageRefused) {
+            if (cause instanceof PaxosException.StorageRefused refused
+                    && refused.reason() == PaxosException.StorageRefused.Reason.REMOVED) {
+                LOG.info(
+                        "host {} stops because it was retired. Remove the service that starts it; {} can be deleted",
+                        parts.self(),
+                        parts.settings().storage());
+            } else if (cause instanceof PaxosException.StorageRefused) {
                 LOG.error(
                         "host {} stops: it was started with {}. {}",
                         parts.self(),

@@ -132,8 +132,21 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         return view.status(entry, state, nowNanos, now == null ? 0 : now.executingNanos(nowNanos), failure);
     }
 
+    /** {@return whether the replica must not open, because an operator has yet to upload the data that it starts with} */
+    boolean awaitsData() {
+        long slot = entry.seed().slot();
+        int number = own.number();
+        return slot > 0
+                && own.moves() == 0
+                && !(host.journal().has(number) && host.journal().part(number).isSeeded(slot));
+    }
+
     GroupSample sample() {
-        return view.sample(status(), entry, host.time().nanoTime());
+        return view.sample(
+                status(),
+                entry,
+                running == null && !isStopped && awaitsData(),
+                host.time().nanoTime());
     }
 
     /** {@return the status of the group's replica; null unless the replica is running} The group is not woken. */

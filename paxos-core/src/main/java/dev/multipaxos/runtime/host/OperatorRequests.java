@@ -372,7 +372,7 @@ final class OperatorRequests {
                     connection,
                     new Operated(id, Status.OVERLOADED, "the host has no replica that waits for this data"));
         } else if (!groups.awaitsSeed(group)) {
-            Status status = groups.lacksSeed(group) ? Status.OVERLOADED : Status.ALREADY_ACKNOWLEDGED;
+            Status status = group.awaitsData() ? Status.OVERLOADED : Status.ALREADY_ACKNOWLEDGED;
             clients.send(connection, new Operated(id, status, "the host has not caught up with the catalog"));
         } else {
             NodeIdentity hosts = host.catalogNode().identity();

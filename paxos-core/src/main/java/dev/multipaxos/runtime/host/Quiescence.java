@@ -158,7 +158,9 @@ final class Quiescence {
             boolean isDeposed = heard != null && replica.ballot().isBelow(heard.ballot());
             return replica.isAtRest() && !isDeposed && hasQuorum(0);
         }
-        boolean awaitsSnapshot = node.snapshots().missing() > 0; // A witness repeats its request during visits.
+        // A witness repeats its request for a snapshot during visits, unless no member can have that snapshot yet.
+        long missing = node.snapshots().missing();
+        boolean awaitsSnapshot = missing > 0 && missing <= replica.chosenUpTo();
         return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard) && !awaitsSnapshot;
     }
 

@@ -10,6 +10,7 @@ import dev.multipaxos.wire.catalog.GroupEntry;
  * @param ageSeconds how long ago this host began to run the group
  * @param moveSeconds how long ago this host learned of the group's latest move
  * @param isRecovered whether the group was in the journal when the host started
+ * @param awaitsData whether the replica cannot open until a restore has uploaded its data
  */
 public record GroupSample(
         GroupStatus status,
@@ -17,4 +18,5 @@ public record GroupSample(
         long lagSeconds,
         long ageSeconds,
         long moveSeconds,
-        boolean isRecovered) {}
+        boolean isRecovered,
+        boolean awaitsData) {}

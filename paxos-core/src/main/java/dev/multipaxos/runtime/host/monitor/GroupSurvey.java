@@ -11,12 +11,14 @@ import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /** Builds the status of a host in one pass over its groups. Used by one thread, for one status. */
 public final class GroupSurvey {
@@ -37,11 +39,10 @@ public final class GroupSurvey {
     private static final int NAMES_MAX = 5;
     private static final int EXAMPLE_CHARS_MAX = 300;
 
-    private record Ranked(long severity, GroupSample group) {}
+    private record Ranked(long severity, String name, Supplier<String> description) {}
 
-    private static final Comparator<Ranked> WORST_FIRST = Comparator.comparingLong(Ranked::severity)
-            .reversed()
-            .thenComparing(ranked -> ranked.group().status().name());
+    private static final Comparator<Ranked> WORST_FIRST =
+            Comparator.comparingLong(Ranked::severity).reversed().thenComparing(Ranked::name);
 
     /** The groups that have one kind of problem. */
     private static final class Affected {
@@ -104,7 +105,29 @@ public final class GroupSurvey {
         checkReplicas(group);
     }
 
+    /** Checks the groups of the whole cluster, because the hosts of a group cannot report that they are all down. */
+    public void addCatalog(Collection<GroupEntry> all) {
+        if (catalog.leader() == 0 || unreachable(catalog.membership().members()) == 0) {
+            return;
+        }
+        for (GroupEntry entry : all) {
+            List<Integer> holders = entry.ending() ? List.of() : holders(entry);
+            if (!holders.isEmpty() && unreachable(holders) == holders.size()) {
+                flag(Reason.GROUPS_UNREACHABLE, new Ranked(0, entry.name(), () -> "its data is on hosts " + holders));
+            }
+        }
+    }
+
+    /** {@return the hosts that are known to have a group's data} The destination of a move may not have it yet. */
+    private static List<Integer> holders(GroupEntry entry) {
+        return entry.isMoving() ? entry.change().formerHosts() : entry.hosts();
+    }
+
     private void checkOpening(GroupSample group) {
+        if (group.awaitsData()) {
+            flag(true, Reason.GROUPS_AWAITING_RESTORE, group.ageSeconds(), group);
+            return;
+        }
         // One group that never opens must not keep the host from becoming ready.
         boolean isOverdue = group.ageSeconds() >= OPEN_SECONDS;
         flag(group.isRecovered() && !isOverdue, Reason.GROUPS_OPENING, 0, group);
@@ -164,12 +187,16 @@ public final class GroupSurvey {
 
     private void flag(boolean applies, Reason reason, long severity, GroupSample group) {
         if (applies) {
-            Affected some = affected.computeIfAbsent(reason, none -> new Affected());
-            some.count++;
-            some.worst.add(new Ranked(severity, group));
-            if (some.worst.size() > NAMES_MAX) {
-                some.worst.pollLast();
-            }
+            flag(reason, new Ranked(severity, group.status().name(), () -> describe(reason, group, severity)));
+        }
+    }
+
+    private void flag(Reason reason, Ranked group) {
+        Affected some = affected.computeIfAbsent(reason, none -> new Affected());
+        some.count++;
+        some.worst.add(group);
+        if (some.worst.size() > NAMES_MAX) {
+            some.worst.pollLast();
         }
     }
 
@@ -184,10 +211,8 @@ public final class GroupSurvey {
         affected.forEach((reason, some) -> all.add(new AffectedGroups(
                 reason == Reason.GROUPS_HANGING && stalled >= applyThreads ? Reason.STATE_MACHINE_HANGS : reason,
                 some.count,
-                some.worst.stream()
-                        .map(ranked -> ranked.group().status().name())
-                        .toList(),
-                describe(reason, some.worst.first()))));
+                some.worst.stream().map(Ranked::name).toList(),
+                some.worst.first().description().get())));
         all.sort(Comparator.comparing(AffectedGroups::reason));
         return new HostStatus(
                 catalog.node(),
@@ -218,14 +243,13 @@ public final class GroupSurvey {
                 placementProblems);
     }
 
-    private static String describe(Reason reason, Ranked worst) {
-        GroupSample group = worst.group();
+    private static String describe(Reason reason, GroupSample group, long amount) {
         GroupStatus status = group.status();
-        long amount = worst.severity();
+
         String text = switch (reason) {
             // The outer exception quotes the command, which belongs only in the log.
             case GROUPS_STOPPED -> PeerText.oneLine(String.valueOf(GroupWarnings.rootCause(status.failure())));
-            case GROUPS_LEADERLESS -> "no leader for " + amount + " s, hosts " + status.hosts();
+            case GROUPS_LEADERLESS -> "no leader for " + amount + " s, hosts " + holders(group.entry());
             case GROUPS_HANGING ->
                 (status.state() == State.OPENING ? "not open after " : "the state machine has not returned for ")
                         + amount + " s";

@@ -4,6 +4,7 @@ import dev.multipaxos.HostStatus;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatusBuilder;
 import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.loop.HealthLog;
@@ -41,6 +42,9 @@ public final class HostMonitor {
 
         /** {@return the number of threads that run the state machines} */
         int applyThreads();
+
+        /** {@return the list of all groups} */
+        Catalog catalogEntries();
     }
 
     private final Source source;
@@ -85,6 +89,7 @@ public final class HostMonitor {
         long waitingBytes = backlogBytes;
         GroupSurvey survey = new GroupSurvey(catalogStatus(waitingBytes));
         source.forEachGroup(survey::add);
+        survey.addCatalog(source.catalogEntries().groups());
         return survey.status(source.applyThreads(), waitingBytes, source.placementProblems());
     }
 

@@ -38,6 +38,7 @@ class GroupSurveyTest {
         long age = 86_400;
         long move = 86_400;
         boolean isRecovered = true;
+        boolean awaitsData;
     }
 
     private static HostStatus survey(int count, Consumer<Group> change) {
@@ -64,7 +65,7 @@ class GroupSurveyTest {
                     0,
                     Duration.ofSeconds(one.executing),
                     null);
-            survey.add(new GroupSample(status, one.entry, one.lag, one.age, one.move, one.isRecovered));
+            survey.add(new GroupSample(status, one.entry, one.lag, one.age, one.move, one.isRecovered, one.awaitsData));
         }
         return survey.status(2, 0, List.of());
     }
@@ -131,5 +132,36 @@ class GroupSurveyTest {
         assertThat(reasons(toFive.andThen(group -> group.move = 60)))
                 .containsExactly(Reason.GROUPS_UNDER_REPLICATED, Reason.MOVES_STUCK);
         assertThat(survey(1, toFour).replicaSets()).containsExactly(new ReplicaSet(List.of(1, 2, 3, 4), 1, 0, 1));
+    }
+
+    @Test
+    void a_replica_that_waits_for_a_restore_is_reported_at_once_and_never_as_hanging() {
+        for (long age : new long[] {0, 86_400}) {
+            assertThat(reasons(group -> {
+                        group.state = State.OPENING;
+                        group.awaitsData = true;
+                        group.age = age;
+                    }))
+                    .containsExactly(Reason.GROUPS_AWAITING_RESTORE);
+        }
+    }
+
+    @Test
+    void a_group_whose_data_is_only_on_unreachable_hosts_is_reported_even_while_it_moves() {
+        GroupSurvey survey = new GroupSurvey(NodeStatus.builder()
+                .node(1)
+                .leader(1)
+                .members(List.of(1, 2, 3), true)
+                .connected(List.of(2))
+                .build());
+
+        survey.addCatalog(List.of(
+                GroupEntry.founded(1, "t", "down", List.of(3), 1),
+                GroupEntry.founded(2, "t", "leaving", List.of(3), 1).movingTo(List.of(2), 4),
+                GroupEntry.founded(3, "t", "up", List.of(2, 3), 2)));
+
+        assertThat(survey.status(2, 0, List.of()).affected())
+                .containsExactly(new AffectedGroups(
+                        Reason.GROUPS_UNREACHABLE, 2, List.of("down", "leaving"), "its data is on hosts [3]"));
     }
 }
