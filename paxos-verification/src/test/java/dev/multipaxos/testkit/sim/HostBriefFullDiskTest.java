@@ -42,4 +42,27 @@ class HostBriefFullDiskTest {
             assertThat(after).isCompleted();
         }
     }
+
+    /** The group's last write sees the full disk, and no later write can correct that view. */
+    @Test
+    void a_group_that_became_quiescent_during_a_brief_lack_of_space_accepts_values_again() {
+        SteppedHosts world = new SteppedHosts(1);
+        world.bootstrap(3);
+        world.create(Ledger.Kind.SMALL, "a");
+        int leader = world.leader("a");
+        SteppedHost needed = world.host(leader % 3 + 1);
+        world.host(needed.id % 3 + 1).kill();
+
+        for (int millis = 0; millis < 1_300; millis += 20) {
+            CompletableFuture<Long> command = world.propose(leader, "a");
+            world.await("the command completes", world.timing.heartbeat(), command::isDone);
+            world.pass(Duration.ofMillis(millis));
+            needed.disk.fill(world.segmentBytes);
+            assertThat(measure(needed)).isEqualTo(DiskSpace.Level.FULL);
+            world.pass(Duration.ofMillis(25));
+            needed.disk.freeSpace();
+            assertThat(measure(needed)).isEqualTo(DiskSpace.Level.PLENTY);
+            world.pass(world.elections(8));
+        }
+    }
 }

@@ -287,6 +287,14 @@ final class HostMutants {
     static List<Mutant> journal() {
         return List.of(
                 Mutant.runtime(
+                                "host/HostLoop",
+                                "BRIEF_FULL_DISK_IS_PERMANENT",
+                                "a group that has seen a full disk between two heartbeats never learns that there is space again",
+                                "isSpaceLevelDisputed |= seen != spaceLevel;",
+                                "")
+                        .foundBy(
+                                "testkit.sim.HostBriefFullDiskTest.a_group_that_became_quiescent_during_a_brief_lack_of_space_accepts_values_again"),
+                Mutant.runtime(
                                 "host/journal/GroupStorage",
                                 "GROUPS_MIXED",
                                 "the records of one group are written to another group's part of the" + " journal",
