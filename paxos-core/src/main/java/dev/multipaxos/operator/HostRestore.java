@@ -100,7 +100,7 @@ final class HostRestore implements RestorePlan {
         return Stream.of(
                         source.missing(),
                         list(State.INCOMPLETE, " cannot be restored completely:"),
-                        list(State.LOST, " cannot be restored, and would be left out:"))
+                        list(State.LOST, " cannot be restored at all:"))
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("\n"));
     }

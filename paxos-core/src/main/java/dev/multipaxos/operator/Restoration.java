@@ -279,7 +279,7 @@ public final class Restoration implements AutoCloseable {
     public String trouble() {
         return Stream.concat(Stream.of(shortfall(), inconsistency()), warnings().stream())
                 .filter(text -> !text.isEmpty())
-                .collect(Collectors.joining("; "));
+                .collect(Collectors.joining(isOfHosts() ? "\n" : "; "));
     }
 
     /**
