@@ -137,6 +137,7 @@ final class HostLoop implements Job, HostMonitor.Source {
 
         try {
             readClock();
+            long begunNanos = nowNanos;
             slotPaths.enable(
                     isDiskHealthy && parts.journal().space().level() == DiskSpace.Level.PLENTY && !isBehind(1));
             parts.mailbox().clearPoke();
@@ -152,6 +153,7 @@ final class HostLoop implements Job, HostMonitor.Source {
                 tick(due);
             }
             push();
+            window.onBusy(parts.time().nanoTime() - begunNanos);
         } finally {
             NodeLog.setLogContext(null);
         }

@@ -26,10 +26,13 @@ final class ProposalWindow {
     private static final int PLACES = Integer.getInteger("places", 64);
 
     /**
-     * If even the fastest slot takes longer than this, distance or the disk is the cause, and not the CPU. The window then
-     * grows in proportion, so that it does not limit the rate of slots.
+     * If even the fastest slot takes a multiple of this time while the loop is mostly idle, then distance or the disk is
+     * the cause, and not the CPU. The window may grow by that multiple, so that it does not limit the rate of slots.
      */
     private static final long QUICK_NANOS = 5_000_000;
+
+    /** The window grows if the loop works for less than this share of the time, and shrinks at twice the share. */
+    private static final double IDLE_SHARE = 0.1;
 
     private static final int GROWTH_MAX = 64;
 
@@ -45,6 +48,7 @@ final class ProposalWindow {
     private long period;
     private long periodStartNanos;
     private long fastestNanos = Long.MAX_VALUE; // The shortest time in which other hosts have chosen a slot.
+    private long busyNanos; // How long the loop has worked in the current period.
     private int places = PLACES;
     private int current; // The places that were taken in the current period.
     private int previous;
@@ -71,6 +75,8 @@ final class ProposalWindow {
      */
     int turn(long nowNanos) {
         if (nowNanos - periodStartNanos >= periodNanos) {
+            resize((double) busyNanos / (nowNanos - periodStartNanos));
+            busyNanos = 0;
             periodStartNanos = nowNanos;
             period++;
             previous = current;
@@ -111,9 +117,21 @@ final class ProposalWindow {
 
     /** Records how long it took to choose a slot that needed the vote of another host. */
     void onChosen(long nanos) {
-        if (nanos < fastestNanos) {
-            fastestNanos = nanos;
-            places = PLACES * (int) Math.max(1, Math.min(GROWTH_MAX, nanos / QUICK_NANOS));
+        fastestNanos = Math.min(fastestNanos, nanos);
+    }
+
+    /** Records the duration of one iteration of the loop. */
+    void onBusy(long nanos) {
+        busyNanos += nanos;
+    }
+
+    private void resize(double busyShare) {
+        long multiple = fastestNanos == Long.MAX_VALUE ? 1 : fastestNanos / QUICK_NANOS;
+        int most = PLACES * (int) Math.max(1, Math.min(GROWTH_MAX, multiple));
+        if (busyShare < IDLE_SHARE && !waiting.isEmpty()) {
+            places = Math.min(most, 2 * places);
+        } else if (busyShare > 2 * IDLE_SHARE) {
+            places = Math.max(PLACES, places / 2);
         }
     }
 
