@@ -138,7 +138,7 @@ final class GroupLoop {
                 && chosen > 0
                 && replica.leader() == replica.promised().node()
                 && replica.knownUpTo() == chosen
-                && chosen - replica.slotOut() < 2 * FEW_SLOTS
+                && chosen - replica.slotOut() < 3 * FEW_SLOTS
                 && replica.isUndisturbed()
                 && !transfersLeadership()
                 && !parts.handshake().hasLagging();

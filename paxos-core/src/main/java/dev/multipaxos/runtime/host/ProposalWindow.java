@@ -23,18 +23,18 @@ final class ProposalWindow {
 
     private record Announcement(Group group, long slot, long dueNanos) {}
 
-    private static final int PLACES = Integer.getInteger("places", 64);
+    private static final int PLACES = 32;
 
     /**
      * If even the fastest slot takes a multiple of this time while the loop is mostly idle, then distance or the disk is
      * the cause, and not the CPU. The window may grow by that multiple, so that it does not limit the rate of slots.
      */
-    private static final long QUICK_NANOS = 5_000_000;
+    private static final long QUICK_NANOS = 3_000_000;
 
     /** The window grows if the loop works for less than this share of the time, and shrinks at twice the share. */
     private static final double IDLE_SHARE = 0.1;
 
-    private static final int GROWTH_MAX = 64;
+    private static final int GROWTH_MAX = 128;
 
     private final Queue<Group> waiting = new ConcurrentLinkedQueue<>();
     private final ArrayDeque<Announcement> announcements = new ArrayDeque<>(); // Ordered by time.
@@ -45,6 +45,8 @@ final class ProposalWindow {
     private final long periodNanos;
 
     private volatile boolean hasRoom = true;
+    private boolean isSaturated;
+    private long saturatedNanos; // When a group last had to wait.
     private long period;
     private long periodStartNanos;
     private long fastestNanos = Long.MAX_VALUE; // The shortest time in which other hosts have chosen a slot.
@@ -90,8 +92,13 @@ final class ProposalWindow {
             next.admit();
         }
         hasRoom = current + previous < places;
-        if (hasRoom && !waiting.isEmpty()) {
+        if (waiting.isEmpty()) {
+            isSaturated &= nowNanos - saturatedNanos < announceNanos;
+        } else if (hasRoom) {
             wakeLoop.run();
+        } else {
+            isSaturated = true;
+            saturatedNanos = nowNanos;
         }
         while (!announcements.isEmpty() && nowNanos - announcements.getFirst().dueNanos() >= 0) {
             Announcement due = announcements.remove();
@@ -140,9 +147,9 @@ final class ProposalWindow {
         fastestNanos = Long.MAX_VALUE;
     }
 
-    /** {@return whether groups are waiting for a place} */
+    /** {@return whether groups have recently had to wait for a place} */
     boolean isSaturated() {
-        return !hasRoom && !waiting.isEmpty();
+        return isSaturated;
     }
 
     /** Schedules {@link Group#announce}. */

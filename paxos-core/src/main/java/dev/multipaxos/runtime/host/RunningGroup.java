@@ -168,7 +168,7 @@ final class RunningGroup {
             if (node.transfersLeadership()) {
                 loop.tickScheduler().wake(place); // A transfer makes progress only in visits.
             }
-            if (staysOnPath()) {
+            if (staysOnPath(replica.top() + replica.chosenUpTo() > before)) {
                 return;
             }
         }
@@ -187,7 +187,7 @@ final class RunningGroup {
     }
 
     /** Completes the turn of a steady group on a busy host. Any other group is taken off its {@link SlotPath}. */
-    private boolean staysOnPath() {
+    private boolean staysOnPath(boolean hasGrown) {
         if (!loop.isCrowded()) {
             leavePath();
             return false;
@@ -198,7 +198,8 @@ final class RunningGroup {
         boolean isSteady = visitNanos > 0
                 && node.isSteady()
                 && replica.logBytes() <= loop.retainedBytesEach() + STEADY_BYTES
-                && (path == null || path.isCurrent());
+                // A leader whose proposal is stuck needs its ticks, so it does not return to the path.
+                && (path == null ? hasGrown || replica.slotsInFlight() == 0 : path.isCurrent());
         if (isSteady && path == null) {
             path = new SlotPath(loop, owner, parts, work);
         }

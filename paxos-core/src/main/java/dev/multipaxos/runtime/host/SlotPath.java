@@ -24,12 +24,12 @@ import dev.multipaxos.wire.peer.Envelope;
 final class SlotPath implements ProposalWindow.Group {
 
     /** A follower runs a turn when this many slots, or {@link #BYTES_PER_TURN}, have arrived. */
-    private static final int SLOTS_PER_TURN = 4;
+    private static final int SLOTS_PER_TURN = 8;
 
-    private static final int BYTES_PER_TURN = 8 << 10;
+    private static final int BYTES_PER_TURN = 16 << 10;
 
     /** Executed slots are evicted from memory whenever the log has grown by this many slots. */
-    private static final int SLOTS_PER_EVICTION = 4;
+    private static final int SLOTS_PER_EVICTION = 8;
 
     private static final long NO_PLACE = -1;
     private static final Input DEFER = new Input.Defer(true);
@@ -92,6 +92,7 @@ final class SlotPath implements ProposalWindow.Group {
         this.epoch = host.peers().epoch();
         this.announcedUpTo = replica.chosenUpTo();
         this.checkedAt = replica.chosenUpTo();
+        this.proposedNanos = host.nowNanos();
         driver.handle(DEFER);
         host.slotPaths().add(this);
         if (leads()) {
@@ -134,7 +135,10 @@ final class SlotPath implements ProposalWindow.Group {
     boolean isProgressing() {
         boolean hasGrown = replica.chosenUpTo() > checkedAt;
         checkedAt = replica.chosenUpTo();
-        return hasGrown || (isWaiting && replica.slotsInFlight() == 0);
+        if (replica.slotsInFlight() > 0) {
+            return hasGrown && host.nowNanos() - proposedNanos < host.electionNanos();
+        }
+        return hasGrown || isWaiting;
     }
 
     // ---- turns

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the window for proposals and the short path of a slot, which a host uses while many groups are busy. */
 class HostSlotPathTest {
-    private static final int PLACES = 64;
+    private static final int PLACES = 32;
 
     /** The group that a test observes. It has no load of its own. */
     private static final String PROBE = "g0";
@@ -33,6 +33,7 @@ class HostSlotPathTest {
     private final SteppedHosts world = new SteppedHosts(1);
     private List<String> busy = List.of();
     private boolean isSlow = true;
+    private boolean hasSlowDisks;
 
     /** Starts three hosts, lets host 1 lead all groups, and loads every group except {@link #PROBE}. */
     private BusyGroups load(int groups) {
@@ -47,8 +48,9 @@ class HostSlotPathTest {
                 "host 1 leads", SteppedHosts.TIMEOUT, () -> names.stream().allMatch(name -> world.leader(name) == 1));
         busy = names.subList(1, names.size());
         slowDown();
+        slowDownDisks();
         BusyGroups load = new BusyGroups(world, 1, busy);
-        load.awaitProgress(busy, 6, world.elections(2));
+        load.awaitProgress(busy, 6, world.elections(8));
         for (int slot = 0; slot < 3; slot++) {
             world.await(world.propose(1, PROBE));
         }
@@ -62,6 +64,16 @@ class HostSlotPathTest {
             world.host(1).stall("loop", pause);
 
             world.later(world.timing.tick().toNanos(), this::slowDown);
+        }
+    }
+
+    /** Lets the storage threads of the followers run only briefly, so that no slot is chosen quickly. */
+    private void slowDownDisks() {
+        if (hasSlowDisks) {
+            Duration pause = world.timing.tick().multipliedBy(2);
+            world.host(2).stall("storage", pause);
+            world.host(3).stall("storage", pause);
+            world.later(pause.toNanos() + 1_500_000, this::slowDownDisks);
         }
     }
 
@@ -321,6 +333,18 @@ class HostSlotPathTest {
         assertThat(transfer).isCompletedWithValue(2);
 
         load.awaitProgress(busy, 6, world.elections(4));
+        finish(load);
+    }
+
+    @Test
+    void the_window_grows_if_every_slot_is_slow_and_the_host_is_idle() {
+        isSlow = false;
+        hasSlowDisks = true;
+        BusyGroups load = load(3 * PLACES);
+
+        world.await("the window has doubled", world.elections(8), () -> slotsInFlight() >= 2 * PLACES);
+
+        hasSlowDisks = false;
         finish(load);
     }
 }

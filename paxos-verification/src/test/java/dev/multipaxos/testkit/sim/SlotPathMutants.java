@@ -77,8 +77,8 @@ final class SlotPathMutants {
                                 "host/SlotPath",
                                 "STEADY_GROUP_NEVER_VISITED",
                                 "a steady group gets no ticks although its proposal was lost",
-                                "return hasGrown ||",
-                                "return true ||")
+                                "return hasGrown && host.nowNanos() - proposedNanos < host.electionNanos();",
+                                "return true;")
                         .foundBy(TEST + "a_lost_proposal_is_resent"),
                 Mutant.runtime(
                                 "host/RunningGroup",
