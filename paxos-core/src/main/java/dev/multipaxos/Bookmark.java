@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  * a cookie. In the other process, recreate the bookmark with {@link #parse}. A bookmark is only valid in the cluster
  * that it came from.
  *
- * <p>Each group of a {@link PaxosHost} numbers its slots separately, so a bookmark also records its group. If it is used
- * with another group, or with a later group of the same name, its slot becomes unknown. Reads with the bookmark are then
- * linearizable: they are still correct, but need a majority of the replicas. To avoid that cost, keep one bookmark for
- * each user and group.
+ * <p>Each group of a {@link PaxosHost} numbers its slots separately, so a bookmark also records its group. If it is
+ * used with another group, or with a later group of the same name, its slot becomes unknown. Reads with the bookmark
+ * are then linearizable: they are still correct, but need a majority of the replicas. To avoid that cost, keep one
+ * bookmark for each user and group.
  *
  * <p>This class is thread-safe.
  */

@@ -240,17 +240,17 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
 
     /**
      * Moves the group's replica from one host to another while the group keeps serving requests. This method may be
-     * called on any host. A move is rejected if the loss of one zone would then stop the group, or if half of the group's
-     * replicas would be on witnesses. When the group leaves the old host, the requests that are still pending there fail with
-     * {@link PaxosException.NodeStopped}.
+     * called on any host. A move is rejected if the loss of one zone would then stop the group, or if half of the
+     * group's replicas would be on witnesses. When the group leaves the old host, the requests that are still pending
+     * there fail with {@link PaxosException.NodeStopped}.
      *
      * @param from the host that gives up its replica; this host may be down
-     * @param to a host that does not run the group, a host that the group is still leaving, or the same host as {@code from}. If the two hosts are the same,
-     *     that host immediately deletes its replica and fetches a new copy from the group's other hosts. Those hosts
-     *     must be running and must form a majority of the group
-     * @return a future that completes when the old host is no longer needed. If the move is rejected or cancelled, the future fails
-     *     with {@link PaxosException.NotExecuted}, whose message gives the reason. If the move takes more than an hour,
-     *     the future fails with {@link PaxosException.OutcomeUnknown}, but the move continues
+     * @param to a host that does not run the group, a host that the group is still leaving, or the same host as {@code
+     *     from}. If the two hosts are the same, that host immediately deletes its replica and fetches a new copy from
+     *     the group's other hosts. Those hosts must be running and must form a majority of the group
+     * @return a future that completes when the old host is no longer needed. If the move is rejected or cancelled, the
+     *     future fails with {@link PaxosException.NotExecuted}, whose message gives the reason. If the move takes more
+     *     than an hour, the future fails with {@link PaxosException.OutcomeUnknown}, but the move continues
      */
     public CompletableFuture<Void> move(int from, int to) {
         return host.move(name, from, to).thenAccept(id -> {});
@@ -262,8 +262,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
      *
      * @param replicas the number of replicas, from 1 to 9
      * @return a future that completes when the group has this number of replicas. It fails in the same ways as the
-     *     future of {@link #move}. The change is rejected if too few hosts can take the group, or if some hosts still run
-     *     a version of the library that cannot change the number
+     *     future of {@link #move}. The change is rejected if too few hosts can take the group, or if some hosts still
+     *     run a version of the library that cannot change the number
      * @throws IllegalArgumentException if the number is out of range
      */
     public CompletableFuture<Void> setReplicas(int replicas) {
@@ -271,8 +271,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
     }
 
     /**
-     * Cancels the group's unfinished moves, including a change of the number of replicas. The group returns to the hosts
-     * that it had before. The targets of the moves may be down. This method may be called on any host.
+     * Cancels the group's unfinished moves, including a change of the number of replicas. The group returns to the
+     * hosts that it had before. The targets of the moves may be down. This method may be called on any host.
      *
      * @return a future that completes with true when the group is back on its former hosts, or with false if the group
      *     was not moving, for example because the move has just completed. It fails in the same ways as the future of

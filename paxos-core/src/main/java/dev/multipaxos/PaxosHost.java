@@ -57,8 +57,8 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Creates a group with three replicas, in different zones and on the hosts with the fewest groups. If there are
-     * fewer than three hosts, the group starts with fewer replicas, and grows when hosts join. The call has no effect if
-     * a group with this name and type exists, whatever its number of replicas.
+     * fewer than three hosts, the group starts with fewer replicas, and grows when hosts join. The call has no effect
+     * if a group with this name and type exists, whatever its number of replicas.
      *
      * @param type one of this host's types
      * @param name a case-sensitive name that is unique among the groups of all types
@@ -76,9 +76,9 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Creates a group with a given number of replicas. The call fails with {@link PaxosException.NotExecuted} if too few hosts can take
-     * the group, or if the group exists with another number. In all other respects, this method behaves like {@link
-     * #create(GroupType, String)}.
+     * Creates a group with a given number of replicas. The call fails with {@link PaxosException.NotExecuted} if too
+     * few hosts can take the group, or if the group exists with another number. In all other respects, this method
+     * behaves like {@link #create(GroupType, String)}.
      *
      * @param type one of this host's types
      * @param name the name of the group
@@ -147,7 +147,8 @@ public final class PaxosHost implements AutoCloseable {
     /**
      * Decommissions a host, which may be running or down. This method moves all of the host's groups to other hosts,
      * and then removes the host permanently. If too few hosts would remain, first add a host with {@link Builder#join}.
-     * A group that was moving to the host returns to its former host if that is possible. The operation continues even if any host crashes.
+     * A group that was moving to the host returns to its former host if that is possible. The operation continues even
+     * if any host crashes.
      *
      * @param host the id of the host; the id cannot be reused afterwards
      * @return a future that completes once the host's data directory can be deleted. Its value is the number of groups
@@ -249,8 +250,8 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Registers a meter for the host as a whole. The meter receives the fsyncs of the journal, and the {@link
-     * NodeListener} events of the catalog: changes of its leader, of the set of hosts, of the connections to them and of
-     * the free disk space.
+     * NodeListener} events of the catalog: changes of its leader, of the set of hosts, of the connections to them and
+     * of the free disk space.
      *
      * @param meter the meter, which must not block
      */
@@ -349,8 +350,8 @@ public final class PaxosHost implements AutoCloseable {
          * the cluster automatically. Groups that are created or moved afterwards can be placed on it. A cluster can
          * have up to 64 hosts.
          *
-         * @param self this host's id, its zone if any, and the address at which peers reach this host. The id must never have been used
-         *     by any host; 0 selects the next free id
+         * @param self this host's id, its zone if any, and the address at which peers reach this host. The id must
+         *     never have been used by any host; 0 selects the next free id
          * @param seeds at least one {@code host:port} of a running host
          * @return this builder
          */

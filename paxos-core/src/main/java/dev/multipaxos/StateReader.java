@@ -9,9 +9,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a replica's state by passing the state machine to a query function. Obtain a reader from {@link LocalGroup#reader}.
- * The application then needs no reference to the state machine, and cannot accidentally read the state while a command
- * is modifying it.
+ * Reads a replica's state by passing the state machine to a query function. Obtain a reader from {@link
+ * LocalGroup#reader}. The application then needs no reference to the state machine, and cannot accidentally read the
+ * state while a command is modifying it.
  *
  * <p><b>Threading.</b> The methods may be called from any thread and do not block. The query runs on the apply thread
  * ({@code paxos-ID-apply}) between two commands, so it must be fast and must not modify the state. The query's result

@@ -646,7 +646,9 @@ public final class Replica {
                 && register().isMember(self);
     }
 
-    /** {@return whether no election, recovery, leadership transfer or membership change is in progress at this member} */
+    /**
+     * {@return whether no election, recovery, leadership transfer or membership change is in progress at this member}
+     */
     public boolean isUndisturbed() {
         boolean isStable = isLeader()
                 ? proposer.isRecovered() && !leadershipTransfer.isInProgress() && !hasProposedChange()

@@ -65,7 +65,9 @@ record MemberRequests(
         return new MemberRequests(transport, hosts, group, name, id, timeout, snapshotTimeout);
     }
 
-    /** {@return a sender of requests to a host cluster's group with this name, or to its catalog if the name is null} */
+    /**
+     * {@return a sender of requests to a host cluster's group with this name, or to its catalog if the name is null}
+     */
     MemberRequests forGroup(@Nullable String other) {
         return new MemberRequests(transport, hosts, group, other, ANY_CLUSTER, timeout, snapshotTimeout);
     }

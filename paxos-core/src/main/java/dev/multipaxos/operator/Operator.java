@@ -123,7 +123,9 @@ public final class Operator implements AutoCloseable {
      * PaxosException.NotHere} if the group does not exist. The requests for all groups share one connection per host.
      *
      * <p>The results contain member ids. A member id is the id of the host, plus a multiple of 10,000 if the replica
-     * was added after the group was created; {@link #hostOf} converts it. A new leader can be specified by either id. For ten minutes after a transfer, the hosts neither rebalance the group's leadership nor return it to a preferred leader.
+     * was added after the group was created; {@link #hostOf} converts it. A new leader can be specified by either id.
+     * For ten minutes after a transfer, the hosts neither rebalance the group's leadership nor return it to a preferred
+     * leader.
      *
      * @param name the group's name
      * @return an operator that shares this operator's transport, so closing either operator closes both

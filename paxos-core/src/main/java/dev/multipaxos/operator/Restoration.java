@@ -258,8 +258,8 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * {@return a human-readable reason why the restore could break the transactions of {@code paxos-ranges}, or an empty
-     * string} If there is such a reason, {@link #restore} fails unless {@link #allowInconsistent} was called.
+     * {@return a human-readable reason why the restore could break the transactions of {@code paxos-ranges}, or an
+     * empty string} If there is such a reason, {@link #restore} fails unless {@link #allowInconsistent} was called.
      */
     public String inconsistency() {
         return plan instanceof HostRestore hosts ? hosts.inconsistency() : "";
@@ -275,7 +275,10 @@ public final class Restoration implements AutoCloseable {
         return this;
     }
 
-    /** {@return the {@link #shortfall}, the {@link #inconsistency} and the {@link #warnings} as one text; empty if there are none} */
+    /**
+     * {@return the {@link #shortfall}, the {@link #inconsistency} and the {@link #warnings} as one text; empty if there
+     * are none}
+     */
     public String trouble() {
         return Stream.concat(Stream.of(shortfall(), inconsistency()), warnings().stream())
                 .filter(text -> !text.isEmpty())

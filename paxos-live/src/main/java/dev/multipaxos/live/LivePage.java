@@ -65,8 +65,8 @@ public final class LivePage implements AutoCloseable {
     }
 
     /**
-     * Starts a page that shows a host and its groups. The page also shows the state that the pages of other hosts report.
-     * It shows the names of groups and the exceptions that stopped them, and does not wake idle groups.
+     * Starts a page that shows a host and its groups. The page also shows the state that the pages of other hosts
+     * report. It shows the names of groups and the exceptions that stopped them, and does not wake idle groups.
      *
      * @param host a host in this process; the page and the host may be closed in either order
      * @param address the listen address, such as {@code 8081}

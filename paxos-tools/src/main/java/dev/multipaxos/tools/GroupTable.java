@@ -35,7 +35,9 @@ record GroupTable(List<Row> rows, boolean isComplete) {
      */
     record Row(GroupInfo info, Map<Integer, GroupStatus> replicas, List<Integer> silent) {
 
-        /** {@return the leader's host, as reported by the most advanced replica that knows a leader; 0 if there is none} */
+        /**
+         * {@return the leader's host, as reported by the most advanced replica that knows a leader; 0 if there is none}
+         */
         int leader() {
             return replicas.values().stream()
                     .filter(replica -> replica.leader() != 0)

@@ -24,7 +24,10 @@ final class DrillHost {
 
     private DrillHost() {}
 
-    /** Runs a host. The arguments are its id, the members, its directory, the number of groups to create, and its key file or an empty string. */
+    /**
+     * Runs a host. The arguments are its id, the members, its directory, the number of groups to create, and its key
+     * file or an empty string.
+     */
     public static void main(String[] arguments) throws IOException {
         Path home = Path.of(arguments[2]);
         FileStorage storage = arguments[4].isEmpty()

@@ -15,8 +15,8 @@ import java.util.function.BiConsumer;
 
 /**
  * Publishes the metrics of a node or a host to Micrometer: {@code new PaxosMetrics(node).bindTo(registry)}. The page
- * {@code docs/guide/metrics.md} lists the metrics. Each metric has the tags {@code group} and {@code member}, so members
- * of one cluster may share a registry.
+ * {@code docs/guide/metrics.md} lists the metrics. Each metric has the tags {@code group} and {@code member}, so
+ * members of one cluster may share a registry.
  *
  * <p>A host has the metrics of a node, with the tag {@code group="hosts"}, and further metrics whose names begin with
  * {@code paxos.host} and that have no tag {@code group}. The number of metrics does not grow with the number of groups.

@@ -93,7 +93,9 @@ class HostPrometheusTest {
                 .anyMatch(value -> !value.get(1).textValue().equals("NaN"));
     }
 
-    /** {@return the alerts that are pending or firing} A slow test machine may rightly cause the one that is omitted. */
+    /**
+     * {@return the alerts that are pending or firing} A slow test machine may rightly cause the one that is omitted.
+     */
     private static Set<String> active(Prometheus prometheus) {
         try {
             Set<String> names = new TreeSet<>(prometheus.ask("/api/v1/alerts").findValuesAsText("alertname"));

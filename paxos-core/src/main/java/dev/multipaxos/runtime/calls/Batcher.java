@@ -312,8 +312,9 @@ public final class Batcher {
     }
 
     /**
-     * Makes a batch that is not full wait while this many slots are in flight; 0 holds all such batches. A host lowers the
-     * limit while other groups keep the disk and network busy, because proposing earlier would only make batches smaller.
+     * Makes a batch that is not full wait while this many slots are in flight; 0 holds all such batches. A host lowers
+     * the limit while other groups keep the disk and network busy, because proposing earlier would only make batches
+     * smaller.
      */
     public void limitSlotsInFlight(int most) {
         slotsInFlightMax = most;

@@ -39,7 +39,8 @@ import org.slf4j.event.Level;
 /**
  * Runs this host's node of the catalog, which is the replicated group that lists all hosts and groups. This class also
  * adds the host as a member of the catalog, announces that the host has started, reports completed work, upgrades the
- * catalog's format, requests the repair of placements, and removes retired hosts. If the catalog's node stops, the host stops. Owned by the host's event loop.
+ * catalog's format, requests the repair of placements, and removes retired hosts. If the catalog's node stops, the host
+ * stops. Owned by the host's event loop.
  */
 final class CatalogDriver implements PooledGroup {
 

@@ -120,7 +120,9 @@ final class GroupEnvironment implements Environment {
         return (long) config.node() << 32;
     }
 
-    /** Renewals would keep the group awake, so they are sent only if the state machine would notice the session's end. */
+    /**
+     * Renewals would keep the group awake, so they are sent only if the state machine would notice the session's end.
+     */
     @Override
     public boolean renewsIdleSession() {
         return LogEvents.handlesSessionEnd(config.stateMachine());

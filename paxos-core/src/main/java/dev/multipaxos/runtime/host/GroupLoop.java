@@ -19,7 +19,9 @@ import java.util.concurrent.TimeUnit;
 final class GroupLoop {
     private static final int FEW_SLOTS = 8;
 
-    /** After a request from a follower, the leader announces each chosen slot at once for this many election timeouts. */
+    /**
+     * After a request from a follower, the leader announces each chosen slot at once for this many election timeouts.
+     */
     private static final int AWAITED_ELECTIONS = 4;
 
     private final GroupAssembly parts;
@@ -75,7 +77,10 @@ final class GroupLoop {
         parts.apply().handOver();
     }
 
-    /** Runs a complete turn that advances the protocol by the given number of ticks, possibly zero, and checks deadlines. */
+    /**
+     * Runs a complete turn that advances the protocol by the given number of ticks, possibly zero, and checks
+     * deadlines.
+     */
     void visit(int ticks, int slotsInFlightMax) {
         batcher.limitSlotsInFlight(slotsInFlightMax);
         loop.deliverEvents(false);
@@ -86,7 +91,10 @@ final class GroupLoop {
         mayHaveCalls = true;
     }
 
-    /** {@return whether a command or read needs action from the loop} Commands that this leader has already proposed do not count. */
+    /**
+     * {@return whether a command or read needs action from the loop} Commands that this leader has already proposed do
+     * not count.
+     */
     private boolean hasCalls() {
         boolean proposes = leadership.isLeading() ? proposals.hasUnsent() : !proposals.isIdle();
         return proposes || !batcher.isEmpty() || !parts.reads().isIdle();
@@ -173,7 +181,9 @@ final class GroupLoop {
                 && !parts.snapshots().isRepairDue();
     }
 
-    /** {@return the nanoseconds until a timer or the member's session needs a visit; {@link Long#MAX_VALUE} if never} */
+    /**
+     * {@return the nanoseconds until a timer or the member's session needs a visit; {@link Long#MAX_VALUE} if never}
+     */
     long dueInNanos(long nowNanos) {
         long timer = replica.isLeader() ? TimeUnit.MILLISECONDS.toNanos(batcher.dueInMillis()) : Long.MAX_VALUE;
         return replica.leader() == 0 ? Long.MAX_VALUE : Math.min(timer, proposals.dueInNanos(nowNanos));

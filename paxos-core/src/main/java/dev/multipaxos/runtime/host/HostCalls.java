@@ -93,8 +93,9 @@ public final class HostCalls {
     }
 
     /**
-     * Gives the catalog the time to switch to format 2, so that the first groups of a new cluster are placed with regard
-     * to zones and witnesses. While some hosts run an earlier version, only the first calls after a start are delayed.
+     * Gives the catalog the time to switch to format 2, so that the first groups of a new cluster are placed with
+     * regard to zones and witnesses. While some hosts run an earlier version, only the first calls after a start are
+     * delayed.
      */
     private CompletableFuture<Boolean> afterFirstUpgrade() {
         if (catalog.isUpgraded()) {

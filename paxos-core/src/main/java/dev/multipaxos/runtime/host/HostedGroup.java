@@ -132,7 +132,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         return view.status(entry, state, nowNanos, now == null ? 0 : now.executingNanos(nowNanos), failure);
     }
 
-    /** {@return whether the replica must not open, because an operator has yet to upload the data that it starts with} */
+    /**
+     * {@return whether the replica must not open, because an operator has yet to upload the data that it starts with}
+     */
     boolean awaitsData() {
         long slot = entry.seed().slot();
         int number = own.number();

@@ -140,7 +140,9 @@ final class OperatorRequests {
         }
     }
 
-    /** Hosts ask each other for their status to find out whether one of them can be stopped, which is always allowed. */
+    /**
+     * Hosts ask each other for their status to find out whether one of them can be stopped, which is always allowed.
+     */
     private Operated status(Caller caller, long id) {
         String refusal = caller.name().startsWith("node/") ? null : Permission.refusal(caller, Action.OPERATE);
         if (refusal != null) {

@@ -176,7 +176,10 @@ final class Peers {
         return wasAble;
     }
 
-    /** {@return whether the catalog accepts a frame from another host} The catalog also records how far that host's journal has advanced. */
+    /**
+     * {@return whether the catalog accepts a frame from another host} The catalog also records how far that host's
+     * journal has advanced.
+     */
     private boolean admits(Envelope envelope) {
         GroupAssembly catalog = host.catalogNode().assembly();
         if (catalog.handshake().problem(envelope.from(), envelope) != null) {

@@ -26,8 +26,8 @@ final class ProposalWindow {
     private static final int PLACES = 32;
 
     /**
-     * If even the fastest slot takes a multiple of this time while the loop is mostly idle, then distance or the disk is
-     * the cause, and not the CPU. The window may grow by that multiple, so that it does not limit the rate of slots.
+     * If even the fastest slot takes a multiple of this time while the loop is mostly idle, then distance or the disk
+     * is the cause, and not the CPU. The window may grow by that multiple, so that it does not limit the rate of slots.
      */
     private static final long QUICK_NANOS = 3_000_000;
 

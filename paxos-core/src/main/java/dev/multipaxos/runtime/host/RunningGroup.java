@@ -115,7 +115,9 @@ final class RunningGroup {
         }
     }
 
-    /** Asks the storage thread to refresh the group's view of the free disk space, if that view differs from this level. */
+    /**
+     * Asks the storage thread to refresh the group's view of the free disk space, if that view differs from this level.
+     */
     void refreshDiskSpace(DiskSpace.Level level) {
         if (journal.space().level() != level) {
             watchesDisk = true;

@@ -129,8 +129,8 @@ final class SlotPath implements ProposalWindow.Group {
     }
 
     /**
-     * {@return whether a slot was chosen since the last call, or the leader is only waiting for the window} Such a group
-     * needs no ticks, however slow the host is. Ticks would cause messages, and so make the host slower still.
+     * {@return whether a slot was chosen since the last call, or the leader is only waiting for the window} Such a
+     * group needs no ticks, however slow the host is. Ticks would cause messages, and so make the host slower still.
      */
     boolean isProgressing() {
         boolean hasGrown = replica.chosenUpTo() > checkedAt;

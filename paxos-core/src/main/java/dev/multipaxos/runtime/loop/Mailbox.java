@@ -118,7 +118,9 @@ public final class Mailbox<L> {
         return filling;
     }
 
-    /** Adds a proposed command. Only the first one after a drain wakes the loop. Returns false if the mailbox is closed. */
+    /**
+     * Adds a proposed command. Only the first one after a drain wakes the loop. Returns false if the mailbox is closed.
+     */
     public boolean addProposal(LoopEvent<? super L> proposal) {
         synchronized (this) {
             if (closed) {

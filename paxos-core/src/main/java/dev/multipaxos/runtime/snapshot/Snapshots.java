@@ -286,7 +286,9 @@ public final class Snapshots {
         return awaitsMemberSnapshot ? Math.max(view.slot() + 1, awaitedSlot) : 0;
     }
 
-    /** {@return whether the compaction of a host's journal is waiting for the {@linkplain #missing missing} snapshot} */
+    /**
+     * {@return whether the compaction of a host's journal is waiting for the {@linkplain #missing missing} snapshot}
+     */
     public boolean isAwaitedByHost() {
         return awaitsMemberSnapshot && awaitedSlot > view.slot();
     }

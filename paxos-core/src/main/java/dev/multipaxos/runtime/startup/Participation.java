@@ -1,6 +1,8 @@
 package dev.multipaxos.runtime.startup;
 
-/** Keeps a member out of the protocol while checks that belong to its start are in progress. Owned by the event loop. */
+/**
+ * Keeps a member out of the protocol while checks that belong to its start are in progress. Owned by the event loop.
+ */
 public interface Participation {
     /** The participation of a member without such checks. */
     Participation FULL = new Participation() {};

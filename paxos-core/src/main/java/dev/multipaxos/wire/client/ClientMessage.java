@@ -453,7 +453,12 @@ public sealed interface ClientMessage {
         SPREAD,
         /** Move all groups off {@code host}, and remove that host from the cluster. */
         RETIRE,
-        /** Return the state of the change whose ticket is {@code number}. The five tasks above start such a change. While it runs, the status is {@code UNKNOWN}, {@code slot} is the ticket, and {@code bytes} is the number of moves in progress. It ends with {@code OK}, with {@code REFUSED} if it was not executed, or with {@code QUERY_FAILED} if its outcome is unknown. */
+        /**
+         * Return the state of the change whose ticket is {@code number}. The five tasks above start such a change.
+         * While it runs, the status is {@code UNKNOWN}, {@code slot} is the ticket, and {@code bytes} is the number of
+         * moves in progress. It ends with {@code OK}, with {@code REFUSED} if it was not executed, or with {@code
+         * QUERY_FAILED} if its outcome is unknown.
+         */
         POLL
     }
 

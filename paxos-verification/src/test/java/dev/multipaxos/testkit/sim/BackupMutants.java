@@ -74,7 +74,7 @@ final class BackupMutants {
                                 "true")
                         .foundBy(RESTORE + "restored_groups_do_not_open_before_all_hosts_have_met"),
                 Mutant.runtime(
-                                "host/GroupReconciler",
+                                "host/HostedGroup",
                                 "UNSEEDED_GROUP_OPENS",
                                 "a group that is being restored opens before its data has arrived",
                                 "return slot > 0",

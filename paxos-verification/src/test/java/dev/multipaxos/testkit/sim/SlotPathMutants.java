@@ -51,7 +51,8 @@ final class SlotPathMutants {
                                 "groups without a quorum keep their places in the window",
                                 "nowNanos - periodStartNanos >= periodNanos",
                                 "false")
-                        .foundBy(TEST + "groups_without_a_quorum_give_up_their_places"),
+                        .foundBy(
+                                "runtime.host.ProposalWindowTest.a_slot_that_is_not_chosen_loses_its_place_within_the_election_timeout"),
                 Mutant.runtime(
                                 "host/ProposalWindow",
                                 "CHOICE_NEVER_ANNOUNCED",

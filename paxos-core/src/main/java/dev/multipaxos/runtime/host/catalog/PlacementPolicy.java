@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Chooses hosts for the groups that one catalog command creates or moves. The criteria are, in this order: the zone
  * with the fewest replicas of the group, a reachable host, a full host instead of a witness, a host that already has
- * the group's data, and the host with the fewest groups. Fewer than half of a group's replicas are on witnesses, so that
- * every majority includes a full replica.
+ * the group's data, and the host with the fewest groups. Fewer than half of a group's replicas are on witnesses, so
+ * that every majority includes a full replica.
  *
  * <p>The choice is part of the replicated state machine: a different choice needs a new format of the catalog. Lists of
  * a group's hosts are in ascending order.
@@ -103,8 +103,8 @@ final class PlacementPolicy {
     }
 
     /**
-     * {@return the hosts for a group after it has gained the replicas that it lacks, and has left the zones that hold too
-     * many of its replicas} Only reachable hosts receive replicas. Replicas leave a zone only once every host has a
+     * {@return the hosts for a group after it has gained the replicas that it lacks, and has left the zones that hold
+     * too many of its replicas} Only reachable hosts receive replicas. Replicas leave a zone only once every host has a
      * zone, because a host without one may turn out to be in the same zone.
      */
     List<Integer> repaired(GroupEntry group) {

@@ -117,7 +117,8 @@ public final class HostMonitor {
      *
      * @param applyBytes the bytes that wait for the state machines of all groups
      * @param callbacks runs the meters, which are application code
-     * @param background a single thread for the health check, which takes too long for the loop if there are many groups
+     * @param background a single thread for the health check, which takes too long for the loop if there are many
+     *     groups
      */
     public void onHeartbeat(long nowNanos, long applyBytes, Executor callbacks, Executor background) {
         backlogBytes = applyBytes;

@@ -33,7 +33,10 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
             return bookmark == null ? COMMAND : new Request(null, bookmark, false, 0);
         }
 
-        /** Creates a query. A read that needs no leader always goes to the nearest replica, unless it is a plain local read. */
+        /**
+         * Creates a query. A read that needs no leader always goes to the nearest replica, unless it is a plain local
+         * read.
+         */
         public static Request read(Freshness freshness, boolean nearest, long known) {
             ReadTerms terms = termsOf(freshness);
             return new Request(
