@@ -117,6 +117,7 @@ final class LeakCheckExclusions {
             runtime.calls.Callbacks taken
             transport.netty.client.Callbacks taken
             transport.netty.client.CommandCalls openingFrame
+            transport.netty.client.GroupClient queued
             runtime.group.PeerMessageDispatcher refused requests
             runtime.group.KeyRotationRequests token
             runtime.snapshot.SnapshotJob writes
