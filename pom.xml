@@ -67,7 +67,7 @@
       CrashEnumerationTest, RotMatrixTest, SnapshotCrashTest,
       BrokenLedgersTest,
       DifferingCopiesTest, DiskFaultsTest, ExplorerTest, FullDiskDayTest, HostSimulationTest, HostedRangesTest,
-      ImpostorFaultsTest, LeakCheckTest, RangeModelTest, ReductionTest, SimulationTest, TimersTest
+      HostPlacementSearchTest, ImpostorFaultsTest, LeakCheckTest, RangeModelTest, ReductionTest, SimulationTest, TimersTest
     </searches>
     <test.excludes>**/*$*, PlantedBugsTest, DeterminismTest, ExitTest, ${searches}</test.excludes>
     <!-- Most tests end before the optimizing compiler pays for its work. -->

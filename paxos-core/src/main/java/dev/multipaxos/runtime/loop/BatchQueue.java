@@ -20,7 +20,7 @@ public final class BatchQueue<T> {
     private boolean isUrgent; // owned by the loop
     private @Nullable List<T> queue; // guarded by this
     private boolean finished; // guarded by this
-    private int sleepers; // guarded by this
+
     private boolean woken; // guarded by this
 
     /** Adds an item for the next push. Loop only. */
@@ -59,9 +59,7 @@ public final class BatchQueue<T> {
             } else {
                 move(due, queue);
             }
-            if (sleepers > 0) {
-                notifyAll();
-            }
+            notifyAll();
         }
     }
 
@@ -102,14 +100,13 @@ public final class BatchQueue<T> {
             if (left < 0 || (left == 0 && waitMillis > 0)) {
                 break;
             }
-            sleepers++;
+
             try {
                 wait(left);
             } catch (InterruptedException e) {
                 // Consumer threads are never stopped by interruption. Application code may have left the interrupt flag
                 // set.
             }
-            sleepers--;
         }
         woken = false;
         return queue != null || !finished;
