@@ -61,7 +61,10 @@ final class Campaign {
             case FOLLOWING -> {
                 if (election.mayLead() && (election.isDue() || members.isAlone(learner.chosenUpTo() + 1))) {
                     preVote(effects);
-                } else if (election.isDue() && members.register().version() > 0 && election.takeHeartbeat()) {
+                } else if (!election.mayLead()
+                        && election.isDue()
+                        && members.register().version() > 0
+                        && election.takeHeartbeat()) {
                     revealProgress(effects);
                 }
             }
