@@ -1,6 +1,6 @@
 package dev.multipaxos;
 
-import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.Names;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -98,30 +98,9 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
         return new GroupType<>(name, factory, factory, true, commands, answers);
     }
 
-    /**
-     * Validates a name. Names are compared exactly, so with invisible characters two different names could look the
-     * same. Such characters are therefore rejected.
-     */
+    /** Validates the name of a group or of a type, and returns it. */
     static String checkName(String of, String name) {
-        int bytes = Bytes.utf8(Objects.requireNonNull(name, "name")).length();
-        if (bytes == 0 || bytes > NAME_BYTES_MAX) {
-            throw new IllegalArgumentException(
-                    "the name of a " + of + " must have 1 to " + NAME_BYTES_MAX + " bytes, but has " + bytes);
-        }
-        for (int at = 0; at < name.length(); at = name.offsetByCodePoints(at, 1)) {
-            int letter = name.codePointAt(at);
-            boolean isAtEnd = at == 0 || at == name.length() - 1;
-            if (Character.isISOControl(letter)
-                    || letter == 0xfeff
-                    || Character.getType(letter) == Character.SURROGATE
-                    || (isAtEnd && Character.isSpaceChar(letter))) {
-                throw new IllegalArgumentException(String.format(
-                        "the name of a %s has U+%04X after \"%s\": it must not contain control characters,"
-                                + " byte-order marks or unpaired surrogates, or start or end with a space",
-                        of, letter, name.substring(0, at)));
-            }
-        }
-        return name;
+        return Names.check(of, name, NAME_BYTES_MAX);
     }
 
     /** {@return the name of the type} */

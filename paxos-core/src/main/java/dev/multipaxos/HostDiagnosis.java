@@ -3,6 +3,7 @@ package dev.multipaxos;
 import dev.multipaxos.HostStatus.AffectedGroups;
 import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeHealth.Reason;
+import dev.multipaxos.wire.PeerText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -96,7 +97,7 @@ final class HostDiagnosis {
     }
 
     private static Problem problem(AffectedGroups groups, String state, String advice) {
-        String names = groups.names().stream().map(name -> '"' + name + '"').collect(Collectors.joining(", "));
+        String names = groups.names().stream().map(PeerText::quoted).collect(Collectors.joining(", "));
         int unnamed = groups.count() - groups.names().size();
         String what = (groups.count() == 1 ? "1 group is " : groups.count() + " groups are ") + state;
         if (!names.isEmpty()) {

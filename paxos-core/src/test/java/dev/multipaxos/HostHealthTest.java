@@ -173,4 +173,33 @@ class HostHealthTest {
         hosts.get(2).catalog.connected(List.of(1, 4, 5));
         assertThat(safety(hosts).unsafe()).containsOnlyKeys(1);
     }
+
+    @Test
+    void the_status_of_a_group_keeps_its_numbers_of_replicas_as_text() {
+        GroupStatus growing = new GroupStatus(
+                "a",
+                "t",
+                GroupStatus.State.AWAKE,
+                List.of(1, 2, 3, 4, 5),
+                true,
+                1,
+                Duration.ZERO,
+                7,
+                0,
+                0,
+                Duration.ZERO,
+                null,
+                3,
+                5);
+
+        assertThat(StatusText.readGroup(StatusText.write(growing))).isEqualTo(growing);
+    }
+
+    @Test
+    void a_quotation_mark_in_a_name_does_not_make_one_group_look_like_two() {
+        Host host = new Host(1, 3);
+        host.affected.add(new AffectedGroups(Reason.GROUPS_STOPPED, 1, List.of("a\", \"b"), "why"));
+
+        assertThat(host.status().health().toString()).contains("\"a\\\", \\\"b\"");
+    }
 }

@@ -75,6 +75,8 @@ final class BackupSource implements RestoreSource {
         if (Files.isDirectory(place)) {
             BackupHeader newest = new BackupDirectory(place).newestHeader();
             return newest != null && newest.isOfHosts();
+        } else if (!Files.isRegularFile(place)) {
+            return false; // Opening a pipe could block. The caller reports the problem.
         }
         try (BackupInput in = BackupInput.open(place)) {
             return in.header().isOfHosts();

@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.Names;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -228,10 +229,8 @@ public final class Restoration implements AutoCloseable {
      * @throws IllegalArgumentException if the new name is not a valid name of a group
      */
     public Restoration onlyGroup(String name, String newName) throws IOException {
-        if (newName.isEmpty() || Bytes.utf8(newName).length() > GroupType.NAME_BYTES_MAX) {
-            throw new IllegalArgumentException(
-                    "the name of a group must have 1 to " + GroupType.NAME_BYTES_MAX + " bytes");
-        } else if (selector == null) {
+        Names.check("group", newName, GroupType.NAME_BYTES_MAX);
+        if (selector == null) {
             throw new IOException("the old cluster consists of nodes, so it has no " + GroupNames.quote(name));
         }
         plan = selector.select(name).only(name, newName);

@@ -18,10 +18,14 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /**
  * Tests the safety rules of a restore of hosts. The source is a continuous backup that the first version with this
@@ -178,5 +182,27 @@ class HostRestoreTest {
                         throw e.getCause();
                     }
                 });
+    }
+
+    @Test
+    void a_group_is_not_restored_under_a_name_that_a_host_would_reject() throws IOException {
+        try (Restoration restoration = Restoration.ofBackup(GOLDEN)) {
+            for (String name : List.of("copy ", "a\nb", "")) {
+                assertThatThrownBy(() -> restoration.onlyGroup("a", name))
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageContaining("the name of a group");
+            }
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void a_pipe_is_refused_without_waiting_for_its_writer() throws IOException, InterruptedException {
+        Path pipe = directory.path().resolve("pipe");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+
+        assertThatThrownBy(() -> Restoration.ofBackup(pipe)).hasMessageContaining("is not a regular file");
     }
 }

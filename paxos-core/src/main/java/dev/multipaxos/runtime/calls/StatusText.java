@@ -140,6 +140,8 @@ public final class StatusText {
         put(fields, "slotsPerSecond", status.slotsPerSecond());
         put(fields, "executingMillis", status.executing().toMillis());
         put(fields, "failure", Objects.toString(status.failure(), ""));
+        put(fields, "replicas", status.replicas());
+        put(fields, "wantedReplicas", status.wantedReplicas());
         return String.join("\n", fields);
     }
 
@@ -264,7 +266,9 @@ public final class StatusText {
                 fields.number("behindSlots"),
                 fields.number("slotsPerSecond"),
                 Duration.ofMillis(fields.number("executingMillis")),
-                fields.text("failure").isEmpty() ? null : new RemoteFailure(fields.text("failure")));
+                fields.text("failure").isEmpty() ? null : new RemoteFailure(fields.text("failure")),
+                (int) fields.number("replicas"),
+                (int) fields.number("wantedReplicas"));
     }
 
     /** A failure in another process. Its string form is that of the original exception. */

@@ -167,10 +167,8 @@ public final class GroupWarnings {
 
     private String summary(String key, Repeats repeats, Warning last) {
         int groups = repeats.groups.size();
-        String names = repeats.groups.stream()
-                .limit(NAMES_MAX)
-                .map(name -> '"' + name + '"')
-                .collect(Collectors.joining(", "));
+        String names =
+                repeats.groups.stream().limit(NAMES_MAX).map(PeerText::quoted).collect(Collectors.joining(", "));
         String by = " by " + groups + (groups == 1 ? " group (" : " groups (") + names
                 + (groups > NAMES_MAX ? " and " + (groups - NAMES_MAX) + " more)" : ")");
         String what = key.isEmpty()
