@@ -58,7 +58,7 @@ final class GroupUpload implements HostSource.Destination {
         this.source = source;
         this.group = group;
         this.name = group.report().name();
-        long cluster = BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(source.founding()));
+        long cluster = BootstrapConfigCodec.clusterId(source.founding());
         RestoredGroup report = group.report();
         String data = List.of(cluster, group.entry().id(), report.slot(), report.time(), group.host())
                 .toString();

@@ -96,14 +96,11 @@ final class HostCopier {
 
     private void add(GroupEntry entry, long slot, long completeMillis) {
         // The cluster id of a group differs from that of any later group with the same name.
-        BootstrapConfig config = GroupFounding.of(entry, founding, idOf(founding));
-        MemberRequests requests = probe.requests().forGroup(entry.name()).forCluster(idOf(config));
+        BootstrapConfig config = GroupFounding.of(entry, founding, BootstrapConfigCodec.clusterId(founding));
+        MemberRequests requests =
+                probe.requests().forGroup(entry.name()).forCluster(BootstrapConfigCodec.clusterId(config));
         GroupCursor cursor = new GroupCursor(entry.id(), entry.name(), requests, slot, completeMillis);
         groups.put(entry.id(), new GroupTransfer(cursor, sink, startsWithSnapshots));
-    }
-
-    private static long idOf(BootstrapConfig config) {
-        return BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(config));
     }
 
     GroupCursor catalog() {

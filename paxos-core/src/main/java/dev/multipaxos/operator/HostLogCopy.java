@@ -103,7 +103,7 @@ final class HostLogCopy {
     private BackupWriter beginBackup() throws IOException {
         files.close();
         behind = null; // The next round writes a batch, so the next backup gets a higher number.
-        // The log continues where the copy is now, so a later backup must not be behind that point.
+        // The log continues where the copy is now, so a later backup must reach at least that point.
         return new HostBackupTask(probe, only, options.withStaleAllowed(options.allowsStale() && isStarting), batch);
     }
 

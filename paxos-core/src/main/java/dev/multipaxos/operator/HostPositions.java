@@ -6,7 +6,6 @@ import dev.multipaxos.wire.catalog.GroupPosition;
 import dev.multipaxos.wire.client.ClientMessage.HostRequest;
 import dev.multipaxos.wire.client.ClientMessage.HostTask;
 import dev.multipaxos.wire.client.ClientMessage.Operated;
-import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -149,12 +148,7 @@ final class HostPositions {
     private CompletableFuture<Operated> send(String address, HostTask task, int number) {
         return probe.requests()
                 .sendToHost(address, id -> new HostRequest(id, task, "", 0, number), 0)
-                .thenApply(response -> {
-                    if (response.status() != Status.OK) {
-                        throw MemberRequests.refusal(address, response);
-                    }
-                    return response;
-                });
+                .thenApply(response -> MemberRequests.requireOk(address, response));
     }
 
     List<Integer> ids() {

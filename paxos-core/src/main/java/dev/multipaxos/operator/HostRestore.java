@@ -149,7 +149,7 @@ final class HostRestore implements RestorePlan {
                 journal.catalog(),
                 new BootstrapConfig.Origin(
                         target.id(fingerprint(restored, catalog, target)),
-                        BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(source.founding())),
+                        BootstrapConfigCodec.clusterId(source.founding()),
                         source.catalog().slot(),
                         source.founding().members().get(0).node(),
                         source.isRescued()));
@@ -178,7 +178,7 @@ final class HostRestore implements RestorePlan {
 
     private void writeGroups(Target target, BootstrapConfig record, RestoredCatalog catalog, OfflineJournal journal)
             throws IOException {
-        long cluster = BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(record));
+        long cluster = BootstrapConfigCodec.clusterId(record);
         HistoryWriter.Syncer syncer = new HistoryWriter.Syncer();
         Map<Integer, RestoredReplica> replicas = new LinkedHashMap<>();
         for (Group group : restored()) {

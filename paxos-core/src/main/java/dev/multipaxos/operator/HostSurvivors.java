@@ -128,7 +128,7 @@ final class HostSurvivors implements HostSource {
         sources.put(entry.id(), from);
         long chosen = from.source().extent().chosenUpTo();
         boolean isComplete = !entry.isMoving()
-                && current > entry.hosts().size() / 2
+                && current >= entry.quorums().phase1()
                 && replicas.stream()
                         .map(replica -> replica.source().extent())
                         .allMatch(extent -> extent.end() <= chosen && extent.damaged() == 0);

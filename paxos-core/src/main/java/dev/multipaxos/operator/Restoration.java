@@ -323,7 +323,7 @@ public final class Restoration implements AutoCloseable {
 
     /** {@return the id of the old cluster} */
     public long cluster() {
-        return BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(plan.founding()));
+        return BootstrapConfigCodec.clusterId(plan.founding());
     }
 
     /**

@@ -72,7 +72,7 @@ interface RestoreSource extends Closeable {
 
     /** {@return the id of the cluster} */
     default long cluster() {
-        return BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(founding()));
+        return BootstrapConfigCodec.clusterId(founding());
     }
 
     /** {@return the content of the snapshot, which must exist} The caller closes the stream. */

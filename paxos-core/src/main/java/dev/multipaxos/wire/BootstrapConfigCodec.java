@@ -162,6 +162,11 @@ public final class BootstrapConfigCodec {
         return id == 0 ? 1 : id;
     }
 
+    /** {@return the id of the cluster that this version of the library founds with a record} */
+    public static long clusterId(BootstrapConfig record) {
+        return clusterId(encode(record));
+    }
+
     private static void check(BootstrapConfig record) throws WireException {
         HeaderFields.group(record.group());
         positive("alpha", record.alpha());

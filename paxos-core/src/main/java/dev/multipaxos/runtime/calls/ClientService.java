@@ -132,8 +132,8 @@ public final class ClientService {
     private void onOperate(Client client, ClientMessage.Operate asked, AdminHandler by) {
         client.operates = true;
         // Members ask each other for their status to find out whether one of them can be stopped.
-        boolean isBetweenMembers = asked.task() == ClientMessage.Operate.Task.STATUS
-                && client.caller.name().startsWith("node/");
+        boolean isBetweenMembers =
+                asked.task() == ClientMessage.Operate.Task.STATUS && Permission.isMember(client.caller);
         if (isBetweenMembers || client.caller.equals(Caller.ANYBODY)) {
             by.operate(client.id, asked);
         } else if (requestBudget.enter(1, 0)) {

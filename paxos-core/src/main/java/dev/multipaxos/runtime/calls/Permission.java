@@ -69,4 +69,9 @@ public final class Permission {
             case OPERATE -> "operate this member";
         };
     }
+
+    /** {@return whether the caller has the certificate of a member} */
+    public static boolean isMember(Caller caller) {
+        return caller.name().startsWith("node/");
+    }
 }

@@ -70,9 +70,7 @@ public interface Environment {
     boolean isBehind(long ownApplyBytes);
 
     /** {@return whether the member must hold back its proposals for a backup} Event loop only. */
-    default boolean isPaused(long nowNanos) {
-        return false;
-    }
+    boolean isPaused(long nowNanos);
 
     /** {@return the port on which the process listens; 0 before it listens} */
     int port();

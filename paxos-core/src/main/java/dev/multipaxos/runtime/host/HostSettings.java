@@ -54,41 +54,6 @@ public record HostSettings(
         version = isWitness ? Integer.MAX_VALUE : version; // A witness supports every application version.
     }
 
-    /** Creates the settings of a host that has no zone and is not a witness. */
-    public HostSettings(
-            int host,
-            Membership membership,
-            @Nullable JoinConfig joinConfig,
-            String bind,
-            DurableStorage storage,
-            Transport transport,
-            Timing timing,
-            Limits limits,
-            Retention retention,
-            int version,
-            List<GroupType<?, ?, ?>> types,
-            int groupsMax,
-            HostListener listener,
-            @Nullable ClassLoader loader) {
-        this(
-                host,
-                membership,
-                joinConfig,
-                bind,
-                storage,
-                transport,
-                timing,
-                limits,
-                retention,
-                version,
-                types,
-                groupsMax,
-                listener,
-                loader,
-                "",
-                false);
-    }
-
     /**
      * {@return the retention settings of each node} The nodes neither schedule nor verify their own snapshots, because
      * the host schedules the snapshots and verifies that they can be restored.

@@ -144,7 +144,7 @@ final class OperatorRequests {
      * Hosts ask each other for their status to find out whether one of them can be stopped, which is always allowed.
      */
     private Operated status(Caller caller, long id) {
-        String refusal = caller.name().startsWith("node/") ? null : Permission.refusal(caller, Action.OPERATE);
+        String refusal = Permission.isMember(caller) ? null : Permission.refusal(caller, Action.OPERATE);
         if (refusal != null) {
             return new Operated(id, Status.REFUSED, refusal);
         }

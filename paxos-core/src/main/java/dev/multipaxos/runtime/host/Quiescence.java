@@ -46,8 +46,7 @@ final class Quiescence {
         this.replica = node.driver().replica();
         this.entry = entry;
         // A group may be created while a member is offline. It therefore uses the feature levels that all hosts
-        // support,
-        // even if some of its members have not reported their own levels yet.
+        // support, even if some of its members have not reported their own levels yet.
         ClusterFeatureLevels agreed = catalogNode.assembly().execution().levels();
         node.featureLevelUpgrade().trust(agreed);
     }

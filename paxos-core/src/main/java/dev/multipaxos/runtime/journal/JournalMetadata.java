@@ -50,7 +50,7 @@ public final class JournalMetadata {
             promised = promised.max(promise.ballot());
         } else if (record instanceof Record.Accepted vote && promised.isBelow(vote.ballot())) {
             // a vote implies a promise, which must be kept even if the vote is truncated with its slot
-            promised = promised.max(vote.ballot());
+            promised = vote.ballot();
         } else if (record instanceof Record.ChosenUpTo prefix) {
             chosenUpTo = Math.max(chosenUpTo, prefix.slot());
         } else if (record instanceof Record.Installed snapshot) {

@@ -4,6 +4,7 @@ import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.stored.RecordCodec;

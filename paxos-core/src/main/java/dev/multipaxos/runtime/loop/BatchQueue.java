@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class BatchQueue<T> {
 
     // A list exists only while it has items. With thousands of queues, a new list is cheaper than a reused one, which
-    // is
-    // not in the CPU cache and makes the garbage collector track every store.
+    // is not in the CPU cache and makes the garbage collector track every store.
     private @Nullable List<T> unpublished; // owned by the loop
     private boolean isUrgent; // owned by the loop
     private @Nullable List<T> queue; // guarded by this

@@ -135,7 +135,7 @@ public record BackupHeader(
 
     /** {@return the id of the cluster that was backed up} */
     public long cluster() {
-        return BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(founding));
+        return BootstrapConfigCodec.clusterId(founding);
     }
 
     /** {@return the encoded header} */

@@ -45,7 +45,7 @@ final class HostedGroupClient extends RemoteClient {
         return group.checker.id;
     }
 
-    /** While faults are injected, the client goes on calling a removed group, which must not serve it. */
+    /** While faults are injected, the client keeps calling a removed group, which must not serve it. */
     @Override
     boolean isObsolete() {
         if (!world.isCalm() || world.up().isEmpty()) {

@@ -93,7 +93,7 @@ abstract class RemoteClient {
     /** {@return the id of the called group on hosts, or 0 if the servers are standalone nodes} */
     abstract int hostedGroup();
 
-    /** {@return whether the client has stopped for good, because its group no longer exists} */
+    /** {@return whether the client has stopped permanently, because its group no longer exists} */
     boolean isObsolete() {
         return false;
     }

@@ -317,10 +317,6 @@ abstract class SimulatedHost extends SimulatedProcess {
         disk.losePowerIn(operations);
     }
 
-    final void losePowerAfterRename(int operations) {
-        disk.losePowerAfterRename(operations);
-    }
-
     final void scrap() {
         isGone = true;
         kill();

@@ -120,10 +120,6 @@ final class SimulatedNetwork {
         cut[from][to] = true;
     }
 
-    void uncut(int from, int to) {
-        cut[from][to] = false;
-    }
-
     void isolate(int node) {
         setLinks(node, true);
     }

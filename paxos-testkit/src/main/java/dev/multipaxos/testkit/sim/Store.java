@@ -21,7 +21,7 @@ final class Store {
     private @Nullable Path left; // the files of the ended incarnation, which its state machine may still have open
     private boolean hasEnded; // whether the incarnation has ended, so further changes to its files are lost
 
-    /** Creates an empty store. {@code group} and {@code number} are as in {@link Place}. */
+    /** Creates an empty store. {@code number} is {@link Place#store}. */
     Store(GuardedWorkload<?, ?> workload, int number) {
         this.places = workload.places();
         this.group = workload.group();

@@ -8,7 +8,6 @@ import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
 import dev.multipaxos.transport.netty.client.Locator;
 import dev.multipaxos.transport.netty.client.Route;
-import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Presence;
@@ -158,7 +157,7 @@ final class CatalogLocator implements Locator, Route {
         endLocate();
         calls.restartWait();
         if (!answer.denial().isEmpty()) {
-            failAsked(call -> denied(call, PeerText.oneLine(answer.denial())));
+            failAsked(call -> denied(call, answer.denial()));
             return;
         } else if (answer.group() == 0) {
             switchToGroup(0);
