@@ -43,7 +43,11 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
         this.network = world.network;
         this.names = load.names();
         world.beginFaults();
-        PROPERTIES.stream().filter(swarm::has).forEach(world.observer()::struck);
+        // A slow disk or state machine is counted when a step is actually delayed.
+        PROPERTIES.stream()
+                .filter(fault -> fault != Fault.SLOW_DISK && fault != Fault.SLOW_STATE_MACHINE)
+                .filter(swarm::has)
+                .forEach(world.observer()::struck);
     }
 
     @Override

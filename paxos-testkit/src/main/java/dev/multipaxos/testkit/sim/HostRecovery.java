@@ -220,6 +220,7 @@ final class HostRecovery {
         boolean hadOutages = scenario != null && scenario.has(Fault.CLOCK_JUMP);
         Duration limit =
                 SimulatedHosts.TIMEOUT.plus(hadOutages ? onSlowestClock(Timing.SESSION_TIMEOUT) : Duration.ZERO);
+        Set<Settling> periodic = new HashSet<>();
         world.await(
                 "all members have caught up, and all groups are quiescent and silent",
                 limit,
@@ -240,10 +241,35 @@ final class HostRecovery {
                                 .filter(one -> one.frames == one.checker.frames())
                                 .collect(Collectors.toSet()));
                     }
-                    waiting.removeIf(one -> one.checker.timers() >= one.timers + PERIODIC_TIMERS);
+                    if (world.mayHavePeriodicTimers()) {
+                        waiting.stream()
+                                .filter(one -> one.checker.timers() >= one.timers + PERIODIC_TIMERS)
+                                .forEach(periodic::add);
+                        waiting.removeAll(periodic);
+                    }
                     return waiting.isEmpty();
                 },
                 group -> waiting.stream().anyMatch(one -> one.group.id() == group.id()));
+        if (!world.mayHavePeriodicTimers() || (periodic.isEmpty() && !hasTimers())) {
+            // This also covers the replicas of groups that the catalog no longer lists.
+            world.await("all hosts are silent", limit, this::isSilent);
+        }
+    }
+
+    private boolean hasTimers() {
+        return world.up().stream()
+                .flatMap(host -> host.runtime().groups().stream())
+                .map(HostedGroup::running)
+                .anyMatch(open -> open != null && open.machine().nextTimer() != null);
+    }
+
+    private boolean isSilent() {
+        long frames = world.witness.groupFrames();
+        if (!world.allQuiescent()) {
+            return false;
+        }
+        world.pass(world.elections(4));
+        return frames == world.witness.groupFrames();
     }
 
     /** A group that is expected to become quiescent. */

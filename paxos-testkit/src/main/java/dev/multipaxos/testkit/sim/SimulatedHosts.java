@@ -413,4 +413,9 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
                 group.status().leader(),
                 state);
     }
+
+    /** {@return whether a state machine may keep setting timers, so that its group never stays quiescent} */
+    boolean mayHavePeriodicTimers() {
+        return false;
+    }
 }

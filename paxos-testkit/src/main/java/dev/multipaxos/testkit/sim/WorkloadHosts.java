@@ -198,4 +198,9 @@ final class WorkloadHosts extends SimulatedHosts<WorkloadHost> {
     void end() {
         places.end();
     }
+
+    @Override
+    boolean mayHavePeriodicTimers() {
+        return true;
+    }
 }

@@ -108,7 +108,8 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
 
     @Override
     CompletableFuture<Long> propose(int at, String name, Duration deadline) {
-        return propose(at, name, Duration.ZERO, deadline);
+        boolean setsTimer = isInjecting() && random.nextInt(8) == 0;
+        return propose(at, name, setsTimer ? Duration.ofNanos(randomMicros(random) * 1_000) : Duration.ZERO, deadline);
     }
 
     CompletableFuture<Long> propose(int at, String name, Duration timer, Duration deadline) {
