@@ -15,8 +15,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the state of one host. A report lists a limited number of groups, the worst and the busiest first. The groups
- * are inspected at most twice a second, however many browsers poll, and are never woken. Thread-safe.
+ * Reports the state of one host. A report lists a limited number of groups, the worst and the busiest first. For
+ * reports, the groups are inspected at most twice a second, however many browsers poll. A health probe always inspects
+ * them. They are never woken. Thread-safe.
  */
 final class HostView implements ProcessView {
 

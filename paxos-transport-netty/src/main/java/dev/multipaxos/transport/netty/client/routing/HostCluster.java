@@ -23,9 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A client's connections, one to each host, and the groups that it calls through them. While no host is connected, a
- * discovery connection
- * tries the seed addresses. When a host responds, the discovery connection becomes the regular connection to that host.
- * Owned by one event loop.
+ * discovery connection tries the seed addresses. When a host responds, the discovery connection becomes the regular
+ * connection to that host. Owned by one event loop.
  */
 public final class HostCluster implements ClientRuntime.Cluster {
     private static final Logger LOG = LoggerFactory.getLogger(HostCluster.class);
