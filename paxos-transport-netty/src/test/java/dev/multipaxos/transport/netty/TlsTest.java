@@ -292,7 +292,8 @@ class TlsTest extends LeakChecked {
             SSLContext context = SSLContext.getInstance("TLS");
             TrustManager[] trusted = {new DiagnosticTrustManager(List.of(authority.certificate))};
             context.init(managers.getKeyManagers(), trusted, null);
-            return (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", node.port);
+            return (SSLSocket) context.getSocketFactory()
+                    .createSocket(new LateWriteSocket(node.port), "127.0.0.1", node.port, true);
         } catch (GeneralSecurityException e) {
             throw new AssertionError(e);
         }
@@ -304,8 +305,9 @@ class TlsTest extends LeakChecked {
                 SSLSocket socket = connectWithTls(two, null)) {
             RawSocket raw = new RawSocket(socket);
             raw.send(RawSocket.frame(Frame.HELLO, "1"));
-            assertThatThrownBy(raw::isClosed).isInstanceOf(SSLException.class).hasMessageContaining("certificate");
             awaitLogged(two, "was not admitted: this side rejected the TLS handshake: it presented no certificate");
+            raw.send(RawSocket.frame(Frame.HELLO, "1"));
+            assertThatThrownBy(raw::isClosed).isInstanceOf(SSLException.class).hasMessageContaining("certificate");
             assertThat(two.events).isEmpty();
         }
     }
