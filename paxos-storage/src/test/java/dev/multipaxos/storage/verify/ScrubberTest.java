@@ -346,7 +346,8 @@ class ScrubberTest {
                     continue; // a snapshot may be deleted concurrently
                 }
                 byte[] bytes = Files.readAllBytes(file);
-                if (ByteBuffer.wrap(bytes).getLong(48) == 0
+                if (bytes.length >= SegmentHeader.BYTES // a spare segment that is being created may be empty
+                        && ByteBuffer.wrap(bytes).getLong(48) == 0
                         && ByteBuffer.wrap(bytes).getLong(0) != 0) {
                     return file;
                 }

@@ -79,7 +79,7 @@ public final class FakeCluster implements AutoCloseable {
 
     public FakeCluster(int size) throws IOException {
         for (int id = 1; id <= size; id++) {
-            members.put(id, new Member(id, 0));
+            members.put(id, new Member(id, StablePorts.next()));
         }
     }
 

@@ -61,6 +61,13 @@ public final class FakeNode implements Receiver, AutoCloseable {
         return started(id, NettyOptions.defaults(), 4 << 20);
     }
 
+    /** Starts a node on the given port. */
+    static FakeNode startedOn(int id, int port) throws IOException {
+        FakeNode node = new FakeNode(id, NettyOptions.defaults());
+        node.port = node.transport.start("127.0.0.1:" + port, 4 << 20, node);
+        return node;
+    }
+
     public void connectTo(FakeNode other) {
         transport.connect(other.id, other.address());
         await("a connection to " + other.id, () -> happened("connected", other.id));

@@ -81,7 +81,14 @@ class NettyTransportTest extends LeakChecked {
             one.transport.flush();
 
             two.await("the frame", () -> two.frames == 1);
-            Bytes arrived = two.events.get(two.events.size() - 1).frame();
+            Bytes arrived;
+            synchronized (two) { // The handshake of the connection for large frames may follow the frame.
+                arrived = two.events.stream()
+                        .filter(event -> event.what().equals("peer"))
+                        .findFirst()
+                        .orElseThrow()
+                        .frame();
+            }
             assertThat(arrived.slice(0, 10)).isEqualTo(head);
             assertThat(arrived.slice(10, large.length)).isEqualTo(Bytes.wrap(large));
             assertThatThrownBy(() -> one.transport.send(2, Bytes.utf8("01234567890"), Bytes.wrap(large)))
@@ -127,7 +134,11 @@ class NettyTransportTest extends LeakChecked {
                     idle(100);
                     // Sending on a closed connection reopens it.
                 } while (one.transport.sendBulk(2, Bytes.utf8("is it closed?"), Bytes.EMPTY));
-                two.await("another handshake", () -> two.count("inboundHello", 1) > greeted);
+                two.await("another handshake", () -> {
+                    // Keep sending, because the attempt to reopen is abandoned after the idle time.
+                    one.transport.sendBulk(2, Bytes.utf8("is it open?"), Bytes.EMPTY);
+                    return two.count("inboundHello", 1) > greeted;
+                });
             }
             assertThat(one.count("connected", 2)).isEqualTo(1);
             assertThat(one.count("disconnected", 2)).isZero();
@@ -294,15 +305,14 @@ class NettyTransportTest extends LeakChecked {
     @Test
     void a_node_reconnects_to_a_restarted_peer() throws IOException {
         try (FakeNode one = FakeNode.started(1)) {
-            FakeNode two = FakeNode.started(2);
+            FakeNode two = FakeNode.startedOn(2, StablePorts.next());
             one.connectTo(two);
             int port = two.port;
             two.stop();
             one.await("the disconnect", () -> one.happened("disconnected", 2));
             assertThat(one.send(2, "lost")).isFalse();
 
-            try (FakeNode again = new FakeNode(2, NettyOptions.defaults())) {
-                again.port = again.transport.start("127.0.0.1:" + port, FRAME_MAX, again);
+            try (FakeNode again = FakeNode.startedOn(2, port)) {
                 one.await("the connection", () -> one.count("connected", 2) == 2);
                 assertThat(one.send(2, "found")).isTrue();
                 again.await("the frame", () -> again.frames == 1);
@@ -315,13 +325,12 @@ class NettyTransportTest extends LeakChecked {
     void an_inbound_connection_from_a_peer_ends_the_reconnect_backoff() throws IOException {
         NettyOptions patient = NettyOptions.defaults().withReconnect(Duration.ofMinutes(10), Duration.ofMinutes(10));
         try (FakeNode one = FakeNode.started(1, patient, FRAME_MAX);
-                FakeNode two = FakeNode.started(2)) {
+                FakeNode two = FakeNode.startedOn(2, StablePorts.next())) {
             int port = two.port;
             two.stop();
             one.transport.connect(2, "127.0.0.1:" + port);
             one.await("the failed connection attempt", () -> one.log("cannot be reached"));
-            try (FakeNode again = new FakeNode(2, NettyOptions.defaults())) {
-                again.port = again.transport.start("127.0.0.1:" + port, FRAME_MAX, again);
+            try (FakeNode again = FakeNode.startedOn(2, port)) {
                 again.connectTo(one);
                 one.await("the connection in the other direction", () -> one.happened("connected", 2));
             }

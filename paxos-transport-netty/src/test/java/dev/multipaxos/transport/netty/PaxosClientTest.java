@@ -58,6 +58,11 @@ class PaxosClientTest extends LeakChecked {
                 .deadline(Duration.ofSeconds(30));
     }
 
+    /** Builds a client that does not retry when a response is slow, for tests that count submissions or sessions. */
+    private PaxosClient.Builder<String, String> patient(int... servers) {
+        return builder(servers).retryInterval(Duration.ofHours(1)).connectDeadline(Duration.ofHours(1));
+    }
+
     private void await(String what, BooleanSupplier condition) throws InterruptedException {
         cluster.await(what, condition);
     }
@@ -89,13 +94,13 @@ class PaxosClientTest extends LeakChecked {
 
     @Test
     void commands_return_results_and_close_ends_the_session() throws Exception {
-        try (PaxosClient<String, String> client = builder(1).start()) {
+        try (PaxosClient<String, String> client = patient(1).start()) {
             assertThat(cluster.opened).isZero();
             assertThat(client.propose("a").get()).isEqualTo("a#1");
             assertThat(client.propose("b").get()).isEqualTo("b#2");
             assertThat(cluster.sessionCount()).isEqualTo(1);
         }
-        assertThat(cluster.sessionCount()).isZero();
+        await("the session to end", () -> cluster.sessionCount() == 0);
         assertThat(cluster.opened).isEqualTo(1);
         assertThat(Thread.getAllStackTraces().keySet())
                 .extracting(Thread::getName)
@@ -104,7 +109,7 @@ class PaxosClientTest extends LeakChecked {
 
     @Test
     void commands_have_sequence_numbers_and_acknowledge_earlier_results() throws Exception {
-        try (PaxosClient<String, String> client = builder(1).start()) {
+        try (PaxosClient<String, String> client = patient(1).start()) {
             for (int i = 1; i <= 5; i++) {
                 client.propose("" + i).get();
             }
@@ -147,7 +152,7 @@ class PaxosClientTest extends LeakChecked {
     @Test
     void the_client_follows_a_leader_that_changes_under_load() throws Exception {
         int count = 5_000;
-        try (PaxosClient<String, String> client = builder(1, 2, 3).start()) {
+        try (PaxosClient<String, String> client = patient(1, 2, 3).start()) {
             List<CompletableFuture<String>> calls = new ArrayList<>();
             Random random = new Random(5);
             for (int i = 0; i < count; i++) {
@@ -269,7 +274,7 @@ class PaxosClientTest extends LeakChecked {
 
     @Test
     void an_expired_session_is_reported_and_replaced_without_repeating_a_command() throws Exception {
-        try (PaxosClient<String, String> client = builder(1).start()) {
+        try (PaxosClient<String, String> client = patient(1).start()) {
             client.propose("a").get();
             cluster.expireSessions();
             Throwable first = failure(client.propose("b"));
@@ -282,6 +287,7 @@ class PaxosClientTest extends LeakChecked {
             await("the command to be executed", () -> cluster.executed.size() == 3);
             cluster.expireSessions();
             cluster.member(1).responseMode = ResponseMode.ANSWERS;
+            cluster.announce(1); // The client sends the pending command again.
             Throwable second = failure(lost);
             assertThat(second).isInstanceOf(PaxosException.SessionExpired.class);
             assertThat(((PaxosException) second).mayHaveBeenApplied()).isTrue();
@@ -293,7 +299,7 @@ class PaxosClientTest extends LeakChecked {
     @Test
     void an_idle_session_is_kept_alive() throws Exception {
         try (PaxosClient<String, String> client =
-                builder(1).keepAliveInterval(Duration.ofMillis(50)).start()) {
+                patient(1).keepAliveInterval(Duration.ofMillis(50)).start()) {
             client.propose("a").get();
             await("keep-alives", () -> cluster.keptAlive >= 3);
             cluster.expireSessions();
@@ -310,7 +316,7 @@ class PaxosClientTest extends LeakChecked {
 
     @Test
     void an_overloaded_member_rejects_a_command_without_executing_it() throws Exception {
-        try (PaxosClient<String, String> client = builder(1).start()) {
+        try (PaxosClient<String, String> client = patient(1).start()) {
             client.propose("a").get();
             cluster.member(1).responseMode = ResponseMode.IS_OVERLOADED;
             Throwable failure = failure(client.propose("b"));
@@ -357,6 +363,7 @@ class PaxosClientTest extends LeakChecked {
                 PaxosClient<String, String> client = PaxosClient.builder(Codec.utf8(), Codec.utf8())
                         .servers(alone.address(1))
                         .deadline(Duration.ofHours(1))
+                        .retryInterval(Duration.ofHours(1))
                         .start()) {
             alone.member(1).responseMode = ResponseMode.IS_FULL;
             for (int i = 0; i < 20; i++) {
@@ -372,13 +379,14 @@ class PaxosClientTest extends LeakChecked {
                 assertThat(failure(client.propose("refused"))).isInstanceOf(PaxosException.DiskFull.class);
             }
             alone.member(1).responseMode = ResponseMode.ANSWERS;
+            alone.announce(1); // The client sends the pending command again.
             assertThat(unanswered.get(60, TimeUnit.SECONDS)).isEqualTo("b#2");
         }
     }
 
     @Test
     void an_invalid_command_fails_as_not_executed_without_affecting_other_commands() throws Exception {
-        try (PaxosClient<String, String> client = builder(1).start()) {
+        try (PaxosClient<String, String> client = patient(1).start()) {
             CompletableFuture<String> before = client.propose("a");
             CompletableFuture<String> refused = client.propose("nonsense");
             CompletableFuture<String> behind = client.propose("b");
@@ -422,12 +430,14 @@ class PaxosClientTest extends LeakChecked {
 
     @Test
     void a_timeout_reports_whether_the_command_may_have_been_executed() throws Exception {
-        try (PaxosClient<String, String> client = builder(1).start()) {
+        try (PaxosClient<String, String> client = patient(1).start()) {
             client.propose("a").get();
             cluster.member(1).responseMode = ResponseMode.IGNORES;
+            long before = cluster.frames;
             Throwable sent = failure(client.propose("b", Duration.ofMillis(100)));
             assertThat(sent).isInstanceOf(PaxosException.OutcomeUnknown.class);
             assertThat(((PaxosException) sent).mayHaveBeenApplied()).isTrue();
+            await("the command to be ignored", () -> cluster.frames > before);
             assertThat(failure(client.read(Consistency.LINEARIZABLE, "size", Duration.ofMillis(100))))
                     .isInstanceOf(PaxosException.Unavailable.class);
 
@@ -458,7 +468,11 @@ class PaxosClientTest extends LeakChecked {
     void without_a_reachable_server_a_call_fails_with_the_last_connection_error() throws Exception {
         cluster.close();
         try (PaxosClient<String, String> client = builder(1).start()) {
-            assertThat(failure(client.propose("a", Duration.ofMillis(200))))
+            Throwable why;
+            do { // The first connection attempt may end after the deadline of a call.
+                why = failure(client.propose("a", Duration.ofMillis(200)));
+            } while (String.valueOf(why.getMessage()).endsWith("no server was reached yet"));
+            assertThat(why)
                     .isInstanceOf(PaxosException.Unavailable.class)
                     .hasMessageContaining("the command was not executed and will not be")
                     .hasMessageContaining("Last error: " + cluster.address(1))
@@ -481,7 +495,7 @@ class PaxosClientTest extends LeakChecked {
     void servers_that_refuse_or_serve_another_group_or_cluster_are_logged_and_skipped() throws Exception {
         cluster.member(1).refusal = "no clients today";
         cluster.member(2).group = 9;
-        try (PaxosClient<String, String> client = builder(1, 2, 3).start()) {
+        try (PaxosClient<String, String> client = patient(1, 2, 3).start()) {
             cluster.lead(3);
             assertThat(client.propose("a").get()).isEqualTo("a#1");
             assertThat(loggedTimes(Level.WARN, "it refused the connection: no clients today"))
@@ -523,7 +537,13 @@ class PaxosClientTest extends LeakChecked {
             throws Exception {
         cluster.member(1).responseMode = ResponseMode.IGNORES;
         long before = cluster.frames;
+        CompletableFuture<Boolean> onIoThread = new CompletableFuture<>();
         CompletableFuture<T> result = client.propose("first").thenApply(answer -> {
+            // If the I/O thread is delayed, the client's watchdog runs the callback on another thread.
+            onIoThread.complete(!Thread.currentThread().getName().equals("paxos-client-callbacks"));
+            if (!onIoThread.join()) {
+                return null;
+            }
             try {
                 return code.call();
             } catch (RuntimeException e) {
@@ -534,7 +554,7 @@ class PaxosClientTest extends LeakChecked {
         });
         await("the command to arrive", () -> cluster.frames > before);
         cluster.member(1).responseMode = ResponseMode.ANSWERS;
-        return result;
+        return onIoThread.get(30, TimeUnit.SECONDS) ? result : whenAnswered(client, code);
     }
 
     @Test

@@ -54,7 +54,8 @@ class RenewedCertificatesTest extends LeakChecked {
         try {
             SSLContext any = SSLContext.getInstance("TLS");
             any.init(null, new TrustManager[] {new DiagnosticTrustManager(List.of(authority.certificate))}, null);
-            try (SSLSocket socket = (SSLSocket) any.getSocketFactory().createSocket("127.0.0.1", node.port)) {
+            try (SSLSocket socket = (SSLSocket)
+                    any.getSocketFactory().createSocket(new LateWriteSocket(node.port), "127.0.0.1", node.port, true)) {
                 return ((X509Certificate) socket.getSession().getPeerCertificates()[0]).getSerialNumber();
             }
         } catch (GeneralSecurityException e) {

@@ -36,7 +36,9 @@ class SecondBootstrapClientTest extends LeakChecked {
         second = new FakeCluster(1);
         client = PaxosClient.builder(Codec.utf8(), Codec.utf8())
                 .servers(real.address(1), second.address(1))
-                .retryInterval(Duration.ofMillis(200))
+                // A timeout during the setup would move the client to the second cluster too early.
+                .retryInterval(Duration.ofHours(1))
+                .connectDeadline(Duration.ofHours(1))
                 .deadline(Duration.ofSeconds(60))
                 .start();
         assertThat(client.propose("a").get()).isEqualTo("a#1");

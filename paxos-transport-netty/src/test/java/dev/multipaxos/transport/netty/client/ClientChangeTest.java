@@ -3,6 +3,7 @@ package dev.multipaxos.transport.netty.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
 import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.MembershipChange.Stage;
@@ -47,7 +48,7 @@ class ClientChangeTest extends LeakChecked {
     private PaxosClient<String, String> client(int server) {
         return PaxosClient.builder(Codec.utf8(), Codec.utf8())
                 .servers(cluster.address(server))
-                .retryInterval(Duration.ofMillis(200))
+                .retryInterval(Duration.ofHours(1)) // The client must not leave a member that is merely slow.
                 .deadline(Duration.ofSeconds(30))
                 .start();
     }
@@ -155,6 +156,8 @@ class ClientChangeTest extends LeakChecked {
     void a_change_is_not_sent_to_an_older_member_and_the_error_names_that_member() throws Exception {
         cluster.members.values().forEach(member -> member.levels = FeatureLevels.NONE);
         try (PaxosClient<String, String> client = client(1)) {
+            // Connect first, so that connecting does not use up the short deadline.
+            client.read(Consistency.LOCAL, "size").get();
             assertThat(failure(
                             client.members().withDeadline(Duration.ofSeconds(1)).add(4)))
                     .isInstanceOf(PaxosException.NotExecuted.class)

@@ -15,6 +15,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -60,7 +61,11 @@ class HostilePortTest extends LeakChecked {
 
     private void closesOn(byte[] bytes, String warning) throws IOException {
         try (RawSocket raw = RawSocket.connectTo(node)) {
-            raw.send(bytes);
+            try {
+                raw.send(bytes);
+            } catch (SocketException closedByNode) {
+                // The node may refuse a large frame before all of it is written.
+            }
             assertThat(raw.isClosed()).isTrue();
         }
         assertThat(logged(Level.WARN, warning))

@@ -111,8 +111,8 @@ class OneShotRequestTest extends LeakChecked {
 
     @Test
     void a_request_fails_if_the_connection_is_refused() throws Exception {
-        port.close();
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
+            port.close(); // Only now, so that the node cannot be assigned the same port.
             ask(node);
             assertThat(outcomes.await())
                     .startsWith(address + ": it cannot be reached: ")

@@ -7,6 +7,7 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -39,10 +40,16 @@ public final class Authority {
             for (Authority authority : trusted) {
                 authorities.append(pem(authority.certificate));
             }
-            Files.writeString(directory.resolve("cert.pem"), pem(certificate));
-            Files.writeString(directory.resolve("key.pem"), pem("PRIVATE KEY", key.getEncoded()));
-            Files.writeString(directory.resolve("ca.pem"), authorities);
+            replace(directory.resolve("cert.pem"), pem(certificate));
+            replace(directory.resolve("key.pem"), pem("PRIVATE KEY", key.getEncoded()));
+            replace(directory.resolve("ca.pem"), authorities);
             return Tls.pem(directory.resolve("cert.pem"), directory.resolve("key.pem"), directory.resolve("ca.pem"));
+        }
+
+        /** Replaces a file atomically, so that a running node never reads it half written. */
+        private static void replace(Path file, CharSequence content) throws IOException {
+            Path written = Files.writeString(file.resolveSibling(file.getFileName() + ".new"), content);
+            Files.move(written, file, StandardCopyOption.ATOMIC_MOVE);
         }
     }
 
