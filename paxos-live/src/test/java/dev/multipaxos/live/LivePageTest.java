@@ -1,5 +1,6 @@
 package dev.multipaxos.live;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +16,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -52,6 +54,17 @@ class LivePageTest {
         return read(reply.substring(reply.indexOf("\r\n\r\n")));
     }
 
+    /** {@return the reports of all members} A page omits a report that takes longer than a second. */
+    private static JsonNode awaitAllReports(LivePage page) {
+        AtomicReference<JsonNode> all = new AtomicReference<>();
+        Cluster.await(() -> {
+            JsonNode reports = json(page.address(), "/cluster");
+            all.set(reports);
+            return !reports.findValuesAsText("said").contains("");
+        });
+        return requireNonNull(all.get());
+    }
+
     private static JsonNode read(String json) {
         try {
             return new ObjectMapper().readTree(json);
@@ -62,9 +75,9 @@ class LivePageTest {
 
     @Test
     void a_page_reports_the_members_the_leader_and_the_last_slots() {
-        try (Cluster cluster = new Cluster(3).startAll();
-                LivePage page = LivePage.of(cluster.node(cluster.awaitLeader()), "0")) {
-            PaxosNode<Long, Long> leader = cluster.node(cluster.awaitLeader());
+        try (Cluster cluster = SteadyLeader.start();
+                LivePage page = LivePage.of(cluster.node(1), "0")) {
+            PaxosNode<Long, Long> leader = cluster.node(1);
             leader.propose(5L).join();
             JsonNode member = json(page.address(), "/member");
             assertThat(member.get("role").asText()).isEqualTo("LEADER");
@@ -81,14 +94,9 @@ class LivePageTest {
 
     @Test
     void a_leader_reports_the_voters_of_a_chosen_slot() {
-        try (Cluster cluster = new Cluster(3).startAll()) {
-            PaxosNode<Long, Long> leader = cluster.node(cluster.awaitLeader());
-            int cut = cluster.nodes.values().stream()
-                    .filter(node -> node != leader)
-                    .findFirst()
-                    .orElseThrow()
-                    .status()
-                    .node();
+        try (Cluster cluster = SteadyLeader.start()) {
+            PaxosNode<Long, Long> leader = cluster.node(1);
+            int cut = 3;
             cluster.node(cut).close(); // One member then lacks the new slots, so they stay in memory.
             leader.propose(5L).join();
             List<LogSlot> slots = leader.lastSlots(1).join();
@@ -108,7 +116,7 @@ class LivePageTest {
             try (LivePage first =
                             LivePage.of(cluster.node(1), "0", second.address().getAuthority(), silent);
                     LivePage watcher = LivePage.ofMembers("0", silent)) {
-                JsonNode all = json(first.address(), "/cluster");
+                JsonNode all = awaitAllReports(first);
                 assertThat(all).hasSize(3);
                 List<Integer> nodes = new ArrayList<>();
                 all.forEach(one ->

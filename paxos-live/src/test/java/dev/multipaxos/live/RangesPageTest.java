@@ -8,6 +8,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.ranges.RangeServer;
 import dev.multipaxos.ranges.RangeStatus;
 import dev.multipaxos.ranges.Ranges;
@@ -16,8 +17,6 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,10 +68,7 @@ class RangesPageTest {
 
     @Test
     void a_page_reports_the_ranges_of_a_server_and_later_reports_that_the_client_is_closed() throws IOException {
-        String address;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = "127.0.0.1:" + free.getLocalPort();
-        }
+        String address = Ports.freeAddresses(1).get(0);
         PaxosHost.Builder host = PaxosHost.builder()
                 .member(1, Membership.of("1=" + address))
                 .storage(new MemoryStorage())

@@ -13,15 +13,12 @@ import java.util.concurrent.CompletableFuture;
  * next proposals stay in flight.
  */
 final class Scene implements AutoCloseable {
-    private final Cluster cluster = new Cluster(3).startAll();
+    private final Cluster cluster = SteadyLeader.start();
     final LivePage page;
     private final List<LivePage> others;
 
     Scene() {
         PaxosNode<Long, Long> leader = cluster.node(1); // The guide refers to node 1 as the leader.
-        leader.propose(1L).join(); // Waits for the first election.
-        leader.transferLeadership(1).join();
-        Cluster.await(() -> leader.status().isLeader());
         others = List.of(LivePage.of(cluster.node(2), "0"), LivePage.of(cluster.node(3), "0"));
         page = LivePage.of(
                 leader,

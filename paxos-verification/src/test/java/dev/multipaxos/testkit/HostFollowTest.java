@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -123,6 +124,20 @@ class HostFollowTest {
         return follower;
     }
 
+    /** {@return whether a group stays quiescent until the backup has confirmed it once more} */
+    private boolean isConfirmedWithoutWaking(Follower follower, String name) {
+        var group = old.get(1).group(COUNTER, name);
+        Cluster.await(old::isQuiescent);
+        Instant quiet = Instant.now().plusMillis(20);
+        AtomicBoolean woke = new AtomicBoolean();
+        Cluster.await(() -> {
+            boolean isConfirmed = follower.complete.isAfter(quiet);
+            woke.set(group.status().orElseThrow().state() != GroupStatus.State.RESTING);
+            return isConfirmed || woke.get();
+        });
+        return !woke.get();
+    }
+
     private Map<String, Long> sums(Restoration restoration) throws IOException {
         try (NewHosts fresh = new NewHosts(directory.resolve("new-" + ++restores), 1)) {
             return fresh.restore(restoration).sums();
@@ -152,18 +167,8 @@ class HostFollowTest {
             follower.catchUp(all);
             ofOne.catchUp(single);
 
-            // An idle group is confirmed again and again, but never wakes.
-            Cluster.await(old::isQuiescent);
-            Instant quiet = tick();
-            Cluster.await(() -> {
-                assertThat(old.get(1)
-                                .group(COUNTER, "idle")
-                                .status()
-                                .orElseThrow()
-                                .state())
-                        .isEqualTo(GroupStatus.State.RESTING);
-                return follower.complete.isAfter(quiet);
-            });
+            // A stalled host or a leadership transfer may wake the group too, but not during every confirmation.
+            Cluster.await(() -> isConfirmedWithoutWaking(follower, "idle"));
         }
 
         assertThat(BackupReport.verify(all, null).problems()).isEmpty();

@@ -88,7 +88,7 @@ class HostMonitoringTest {
                     i -> hosts.get(1).create(Hosts.COUNTER, "g" + i, 3).thenCompose(group -> group.propose(1L)));
             Cluster.await(() -> IntStream.of(1, 2, 3)
                     .allMatch(id -> isIdleAndHealthy(hosts.get(id).status())));
-            assertThat(leaderChanges.get()).isGreaterThanOrEqualTo(GROUPS);
+            Cluster.await(() -> leaderChanges.get() >= GROUPS); // The meter runs on another thread.
             Cluster.await(() -> {
                 NodeStatus replica = requireNonNull(hosts.get(2).replicaStatus("g7"));
                 return replica.health().problems().isEmpty() && replica.log().executedSlot() > 0;

@@ -143,12 +143,9 @@ class HostRestoreTest {
                     .thenCompose(group -> group.propose(1L))
                     .join();
             for (int id = 1; id <= 3; id++) {
-                assertThat(hosts.get(id)
-                                .group(NewHosts.COUNTER, "idle")
-                                .status()
-                                .orElseThrow()
-                                .state())
-                        .isEqualTo(GroupStatus.State.OPENING);
+                var group = hosts.get(id).group(NewHosts.COUNTER, "idle");
+                Cluster.await(() -> group.status().isPresent()); // The catalog of one host may lag.
+                assertThat(group.status().orElseThrow().state()).isEqualTo(GroupStatus.State.OPENING);
             }
 
             Files.copy(FULL, copy);

@@ -148,12 +148,12 @@ class HostedWatchesAndBookmarksTest {
                     throw new IllegalStateException("the listener is broken");
                 })
                 .join();
+        assertFails(broken.ended(), IllegalStateException.class, "the listener is broken");
         addAndAwaitWatch();
         hosts.get(1).remove("alice").join();
 
         assertFails(remote.ended(), PaxosException.NotHere.class, "\"alice\" was removed");
         assertFails(local.ended(), PaxosException.NodeStopped.class, "");
-        assertFails(broken.ended(), IllegalStateException.class, "the listener is broken");
     }
 
     @Test
@@ -191,6 +191,8 @@ class HostedWatchesAndBookmarksTest {
             alice.propose(1L, old).join();
         }
         assertThat(hosts.sum(3, "alice")).isEqualTo(20);
+        // Voting on this also records the creation as chosen, so host 3 knows the group after its restart.
+        hosts.counter(3, "alice").prefer(0).join();
         hosts.counter(3, "alice").snapshot().join();
         hosts.stop(3);
         hosts.get(1).remove("alice").join();

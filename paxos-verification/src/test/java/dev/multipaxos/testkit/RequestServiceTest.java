@@ -5,6 +5,7 @@ import static dev.multipaxos.fixtures.Cluster.await;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.DurableStateMachine;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -239,7 +241,15 @@ class RequestServiceTest {
         timing = timing.withCallDeadline(Duration.ofSeconds(1));
         int leader = startAll(3);
 
-        fails(link(after(leader)).callLeader("hold", SHORT), PaxosException.OutcomeUnknown.class, "deadline");
+        AtomicReference<Throwable> failure = new AtomicReference<>();
+        await(() -> {
+            failure.set(catchThrowable(link(after(leader)).callLeader("hold", SHORT)::join));
+            // If the event loop is not scheduled in time, the call times out before it is sent.
+            return !(requireNonNull(failure.get()).getCause() instanceof PaxosException.Unavailable);
+        });
+        assertThat(failure.get())
+                .hasCauseInstanceOf(PaxosException.OutcomeUnknown.class)
+                .hasMessageContaining("deadline");
 
         awaitNoPendingCalls();
         service(leader).held.forEach(late -> late.respond("late"));

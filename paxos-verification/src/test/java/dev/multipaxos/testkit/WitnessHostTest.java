@@ -43,6 +43,9 @@ class WitnessHostTest {
                 HostClient client =
                         HostClient.builder().servers(witness.address()).start()) {
             hosts.createCounters(4);
+            // Until the witness follows a leader, its bootstrap needs both other hosts.
+            Cluster.await(() -> witness.status().catalogLeader() != 0
+                    && hosts.get(2).status().catalogLeader() != 0);
             hosts.stop(1);
 
             for (long i = 0; i < 4; i++) {

@@ -181,8 +181,7 @@ class PaxosMetricsTest {
             }
             Cluster.awaitFounded(cluster.node(1), cluster.node(2), cluster.node(3));
             cluster.node(1).propose(1L).join();
-            Cluster.await(() -> cluster.node(1).status().leader() != 0);
-            int leader = cluster.node(1).status().leader();
+            int leader = cluster.awaitLeader();
             int slow = leader % 3 + 1;
             int removed = slow % 3 + 1;
             new PaxosMetrics(cluster.node(slow)).bindTo(registry);

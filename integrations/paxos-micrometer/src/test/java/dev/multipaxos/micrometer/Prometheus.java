@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.multipaxos.fixtures.Ports;
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -49,7 +48,7 @@ final class Prometheus implements AutoCloseable {
                   - job_name: sums
                     static_configs: [{targets: [%s]}]
                 """.formatted(rules.toAbsolutePath(), targets));
-        address = "127.0.0.1:" + freePort();
+        address = Ports.freeAddresses(1).get(0);
         log = directory.resolve("prometheus.log");
         process = new ProcessBuilder(
                         program.toString(),
@@ -59,12 +58,6 @@ final class Prometheus implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket any = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return any.getLocalPort();
-        }
     }
 
     /** {@return whether Prometheus is ready} Fails if the process has exited. */
