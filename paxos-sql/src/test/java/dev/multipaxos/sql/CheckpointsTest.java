@@ -94,8 +94,7 @@ class CheckpointsTest {
             member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
             member.update(INSERT_100_MIB);
             assertThat(size(directory)).isGreaterThan(100 << 20);
-            member.machine().checkpoint();
-            Await.until("the WAL is empty", () -> size(directory) == 0);
+            checkpointUntilWalIsEmpty(member, directory);
             assertThat(member.query("SELECT id FROM t")).hasSize(100);
         }
     }
@@ -149,8 +148,7 @@ class CheckpointsTest {
                 assertThat(size(directory)).isGreaterThan(100 << 20);
                 assertThat(reader.connection().isClosed()).isFalse();
             }
-            member.machine().checkpoint();
-            Await.until("the WAL is empty", () -> size(directory) == 0);
+            checkpointUntilWalIsEmpty(member, directory);
         }
     }
 
@@ -173,6 +171,15 @@ class CheckpointsTest {
             assertThat(sizes).singleElement().matches(bytes -> bytes > 100 << 20);
             Await.until("the WAL is empty", () -> size(directory) == 0);
         }
+    }
+
+    /** A truncation is skipped if it coincides with a tick of the sequencer. The next checkpoint requests it again. */
+    private static void checkpointUntilWalIsEmpty(LocalMember member, Path directory) throws Exception {
+        Await.until("the WAL is empty", () -> {
+            member.machine().checkpoint();
+            member.query("SELECT 1"); // waits for the apply thread
+            return size(directory) == 0;
+        });
     }
 
     private static void end(List<Readers.Reader> open) {

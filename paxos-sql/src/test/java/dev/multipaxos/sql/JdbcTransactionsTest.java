@@ -128,7 +128,8 @@ class JdbcTransactionsTest {
     @EnumSource
     void a_writer_waits_no_longer_than_its_lock_timeout(Route route) throws SQLException {
         try (Connection holder = cluster.connect(route);
-                Connection waiter = cluster.connect(route, "lockTimeout=50ms")) {
+                Connection waiter = cluster.connect(route, "lockTimeout=50ms");
+                Connection patient = cluster.connect(route, "lockTimeout=5s")) {
             holder.setAutoCommit(false);
             assertThat(query(holder, "SELECT * FROM t")).isEmpty();
             SQLException busy = assertState("40001", () -> update(waiter, "INSERT INTO t VALUES(1)"));
@@ -136,9 +137,11 @@ class JdbcTransactionsTest {
             holder.commit();
             assertThat(rows(holder.getMetaData().getTables(null, null, "t", null)))
                     .contains("TABLE");
-            assertThat(update(waiter, "INSERT INTO t VALUES(1)"))
+            // A busy leader can take more than 50 ms to grant a free lock.
+            assertThat(update(patient, "INSERT INTO t VALUES(1)"))
                     .as("metadata takes no lock")
                     .isOne();
+            assertThat(query(waiter, "SELECT * FROM t")).isEqualTo("1");
         }
     }
 

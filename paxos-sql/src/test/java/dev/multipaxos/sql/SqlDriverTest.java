@@ -25,6 +25,8 @@ import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -121,10 +123,23 @@ class SqlDriverTest {
         assertThat(SharedClients.count()).isEqualTo(before);
     }
 
+    /** A short timeout also limits the attempt to connect, which may take longer on a busy machine. */
+    private static Connection awaitConnection(JdbcCluster cluster, String settings) throws Exception {
+        List<Connection> opened = new ArrayList<>();
+        Await.until("a connection is open", () -> {
+            try {
+                return opened.add(cluster.connect(Route.REMOTE, settings));
+            } catch (SQLTransientConnectionException timedOut) {
+                return false;
+            }
+        });
+        return opened.get(0);
+    }
+
     @Test
-    void a_write_without_a_quorum_is_a_connection_failure() throws SQLException {
+    void a_write_without_a_quorum_is_a_connection_failure() throws Exception {
         try (JdbcCluster cluster = new JdbcCluster(directory, 1);
-                Connection connection = cluster.connect(Route.REMOTE, "timeout=1s")) {
+                Connection connection = awaitConnection(cluster, "timeout=1s")) {
             cluster.stopLeader();
             assertThatThrownBy(() -> update(connection, "CREATE TABLE t(a)"))
                     .isInstanceOfSatisfying(

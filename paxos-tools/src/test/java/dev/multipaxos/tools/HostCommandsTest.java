@@ -5,6 +5,7 @@ import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Member;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -91,11 +93,16 @@ class HostCommandsTest {
 
     /** Repeats a command until it exits with code 0, because the hosts may need time to catch up. */
     private String eventually(String... words) {
+        return eventually(out -> true, words);
+    }
+
+    /** Also waits for a condition on the output. A command can succeed while it sees no leader. */
+    private String eventually(Predicate<String> condition, String... words) {
         String[] out = new String[1];
         await(() -> {
             CommandOutput result = run(words);
             out[0] = result.out();
-            return result.code() == 0;
+            return result.code() == 0 && condition.test(result.out());
         });
         return out[0];
     }
@@ -104,6 +111,16 @@ class HostCommandsTest {
         CommandOutput result = run(words);
         assertThat(result.out() + result.err()).contains(message);
         assertThat(result.code()).isEqualTo(code);
+    }
+
+    /** Waits until every host has applied the commands of a group, and reports so in its status. */
+    private void awaitOnAllHosts(String name) {
+        for (PaxosHost host : hosts) {
+            await(() -> host.groups().stream().anyMatch(group -> group.name().equals(name) && group.chosenUpTo() > 0));
+            host.group(COUNTER, name)
+                    .read(Consistency.LINEARIZABLE, counter -> true)
+                    .join();
+        }
     }
 
     private int leaderOf(String name) {
@@ -119,14 +136,18 @@ class HostCommandsTest {
         create(NAME);
         create("7");
         hosts.get(0).create(COUNTER, "unused").join();
+        awaitOnAllHosts(NAME);
+        awaitOnAllHosts("7");
 
-        assertThat(eventually("status")).contains("1  " + addresses.get(0) + "  groups 3, leading ", "catalog: leads");
+        assertThat(eventually(out -> out.contains("catalog: leads"), "status"))
+                .contains("1  " + addresses.get(0) + "  groups 3, leading ");
         assertThat(eventually("status", "--json"))
                 .contains("\"groups\":3", "\"whole\":true", "\"groupsWithProblems\":[]");
         assertThat(eventually("status", "--groups").lines())
                 .hasSize(3)
                 .anyMatch(line -> line.startsWith(QUOTED + "  counter  hosts [1, 2, 3]  leader "));
-        assertThat(eventually("status", "--group", NAME)).contains("leads", "follows", addresses.get(2));
+        assertThat(eventually(out -> out.contains("leads"), "status", "--group", NAME))
+                .contains("follows", addresses.get(2));
         assertThat(eventually("status", "--group", "7", "--json"))
                 .startsWith("{\"group\":\"7\",\"members\":[{\"id\":1,");
         assertThat(succeed("members").lines()).hasSize(3);
@@ -152,13 +173,16 @@ class HostCommandsTest {
         assertFails(1, "NOT SAFE", "safe-to-stop", "1,2");
         hosts.get(0).create(COUNTER, "single", 1).join();
         await(() -> run("safe-to-stop").out().contains("would lose their majority"));
+        // Another leader could stop at the failing command before host 1 learns that the command is chosen.
+        eventually("transfer", "1", "--group", "7");
 
         hosts.get(0)
                 .group(COUNTER, "7")
                 .propose(-1L)
                 .handle((sum, failure) -> 0)
                 .join();
-        await(() -> run("status").out().contains("\"7\"  counter  hosts [1, 2, 3]"));
+        await(() -> run("status").out().contains("stopped on host 1"));
+        assertFails(1, "\"7\"  counter  hosts [1, 2, 3]", "status");
         assertFails(1, "the counter cannot be decremented", "status");
         assertFails(1, "no snapshot of \"7\": a failure has stopped the group on host 1", "snapshot", "1");
         hosts.get(2).close();
@@ -196,7 +220,10 @@ class HostCommandsTest {
                 .doesNotContain("10002");
         assertFails(1, "must be between 1 and", "members", "replicas", "1000", "--group", "g4");
         eventually("members", "replicas", "2", "--group", "g4");
-        assertThat(succeed("members", "--group", "g4").lines()).hasSize(2);
+        // The removed replica may have been the leader. Until the next one is known, the list ends with a warning.
+        assertThat(eventually(out -> out.contains("leads") && !out.contains("not settled"), "members", "--group", "g4")
+                        .lines())
+                .hasSize(2);
         succeed("members", "cancel", "--group", "g4");
         succeed("members", "spread");
 

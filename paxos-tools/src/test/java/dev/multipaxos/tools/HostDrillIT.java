@@ -100,7 +100,9 @@ class HostDrillIT {
             onSurvivor = copy(acknowledged);
             awaitOnSurvivor(addresses(old)[2]);
 
-            processes.get(0).destroyForcibly();
+            processes.get(0).destroyForcibly().onExit().join();
+            // The survivor has learned the commands, but its journal may lag. This command needs its synced vote.
+            client.group("g0", Codec.int64(), Codec.int64()).propose(0L).join();
             processes.get(1).destroyForcibly();
             isLoaded = false;
             killAll();

@@ -83,6 +83,8 @@ class StatusCommandTest {
         assertThat(result)
                 .isEqualTo(new CommandOutput(0, "member " + other + " is the leader" + System.lineSeparator(), ""));
 
+        Cluster.await(() -> cluster.nodes.values().stream()
+                .allMatch(node -> node.status().log().executedSlot() > 0));
         CommandOutput taken = ask("snapshot", "2,3", "--json");
         assertThat(taken.code()).as(taken.err()).isZero();
         assertThat(taken.out().lines()).hasSize(2).first().asString().startsWith("{\"member\":2,\"slot\":");

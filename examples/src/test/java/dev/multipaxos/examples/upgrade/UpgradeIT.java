@@ -323,7 +323,9 @@ class UpgradeIT {
         }
         cluster.start(lagging, ofLagging);
         cluster.awaitCaughtUp(lagging);
-        assertThat(cluster.member(lagging).ask("installs")).isNotEqualTo("0");
+        await("member " + lagging + " has reported a snapshot install to its listener")
+                .atMost(MixedCluster.TIMEOUT)
+                .until(() -> !cluster.member(lagging).ask("installs").equals("0"));
         cluster.awaitOwnWrites();
     }
 
