@@ -17,7 +17,19 @@ import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.SQLIntegrityConstraintViolationException;
 import java.sql.Statement;
+import java.sql.Timestamp;
 import java.sql.Types;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.MonthDay;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.Currency;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -237,9 +249,55 @@ class JdbcStatementsTest {
         try (Statement statement =
                 connection.createStatement(ResultSet.TYPE_SCROLL_INSENSITIVE, ResultSet.CONCUR_READ_ONLY)) {
             assertThat(connection.getWarnings().getMessage()).contains("forward-only");
-            assertState("0A000", () -> statement.executeQuery("SELECT 1").last());
+            assertState("0AS02", () -> statement.executeQuery("SELECT 1").last());
             connection.clearWarnings();
             assertThat((Throwable) connection.getWarnings()).isNull();
         }
+    }
+
+    private static <T> T read(Object value, Class<T> type) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement("SELECT ?")) {
+            statement.setObject(1, value);
+            ResultSet row = statement.executeQuery();
+            row.next();
+            return row.getObject(1, type);
+        }
+    }
+
+    /** Spring tries the conversion and then falls back on its own. HikariCP closes the connection on 0A000. */
+    @Test
+    void an_unsupported_conversion_has_a_state_that_does_not_make_a_pool_close_the_connection() {
+        assertState("0AS02", () -> read("EUR", Currency.class));
+    }
+
+    @Test
+    void amounts_of_time_and_partial_dates_survive_a_round_trip() throws SQLException {
+        for (Object value : List.of(
+                Duration.ofHours(1),
+                Period.ofDays(3),
+                Year.of(2024),
+                YearMonth.of(2024, 2),
+                MonthDay.of(2, 29),
+                ZoneOffset.ofHours(2))) {
+            assertThat(read(value, value.getClass())).isEqualTo(value);
+        }
+        assertThat(read("Asia/Tokyo", ZoneId.class)).isEqualTo(ZoneId.of("Asia/Tokyo"));
+        assertState("22007", () -> read("an hour", Duration.class));
+    }
+
+    @Test
+    void all_iso_offsets_are_read_and_impossible_dates_are_refused() throws SQLException {
+        for (String offset : List.of("+02", "+0200", "+02:00", " +02:00")) {
+            assertThat(read("2000-01-01 02:15:30.5" + offset, Instant.class)).isEqualTo("2000-01-01T00:15:30.500Z");
+        }
+        for (Object value : List.of("2023-02-31", "2023-02-31 00:00:00", "2023-02-31 00:00:00.000", 1.7e12)) {
+            assertState("22008", () -> read(value, Timestamp.class));
+            assertState("22008", () -> read(value, LocalDate.class));
+        }
+    }
+
+    @Test
+    void a_key_is_generated_although_the_statement_ends_in_an_open_comment() throws SQLException {
+        assertThat(keys("INSERT INTO t(name) VALUES('a') /* open")).isEqualTo("1: 1");
     }
 }

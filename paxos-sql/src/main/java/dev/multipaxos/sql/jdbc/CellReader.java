@@ -17,12 +17,20 @@ import java.sql.NClob;
 import java.sql.SQLException;
 import java.sql.Time;
 import java.sql.Timestamp;
+import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.MonthDay;
 import java.time.OffsetDateTime;
 import java.time.OffsetTime;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Calendar;
 import java.util.GregorianCalendar;
@@ -76,12 +84,29 @@ final class CellReader {
             to(OffsetDateTime.class, (cell, dates) -> map(dates.toZoned(cell), OffsetDateTime::from)),
             to(OffsetTime.class, (cell, dates) -> map(dates.toZoned(cell), OffsetTime::from)),
             to(Instant.class, (cell, dates) -> map(dates.toZoned(cell), Instant::from)),
+            parsed(Duration.class, Duration::parse),
+            parsed(Period.class, Period::parse),
+            parsed(Year.class, Year::parse),
+            parsed(YearMonth.class, YearMonth::parse),
+            parsed(MonthDay.class, MonthDay::parse),
+            parsed(ZoneId.class, ZoneId::of),
+            parsed(ZoneOffset.class, ZoneOffset::of),
             to(Calendar.class, (cell, dates) -> map(dates.toZoned(cell), GregorianCalendar::from)));
 
     private CellReader() {}
 
     private static Map.Entry<Class<?>, Conversion> to(Class<?> type, Conversion conversion) {
         return Map.entry(type, conversion);
+    }
+
+    private static Map.Entry<Class<?>, Conversion> parsed(Class<?> type, Function<String, Object> parse) {
+        return to(type, (cell, dates) -> {
+            try {
+                return parse.apply(text(cell));
+            } catch (DateTimeException e) {
+                throw SqlErrors.of("22007", "cannot read " + describe(cell) + " as a " + type.getName());
+            }
+        });
     }
 
     private static <T> @Nullable Object map(@Nullable T value, Function<T, Object> function) {

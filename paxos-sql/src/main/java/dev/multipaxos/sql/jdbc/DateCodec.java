@@ -22,6 +22,8 @@ import java.util.GregorianCalendar;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.TimeZone;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConfig.DateClass;
@@ -33,13 +35,15 @@ import org.sqlite.date.FastDateFormat;
 final class DateCodec {
     private static final double MILLIS_PER_DAY = 86_400_000;
     private static final double JULIAN_DAY_OF_EPOCH = 2_440_587.5;
+    private static final double JULIAN_DAY_MAX = 5_373_484.5; // the end of the year 9999, as in SQLite
+    private static final Pattern ISO_DATE = Pattern.compile("[0-9]{4}-[0-9]{2}-[0-9]{2}");
 
     /** The text of SQLite's date functions and of {@code java.time}: a date, a time or both, and an optional zone. */
     private static final DateTimeFormatter ISO = new DateTimeFormatterBuilder()
             .appendOptional(DateTimeFormatter.ISO_LOCAL_DATE)
             .appendPattern("['T'][ ]")
             .appendOptional(DateTimeFormatter.ISO_LOCAL_TIME)
-            .appendPattern("[XXXXX]['['VV']']")
+            .appendPattern("[ ][XXXXX][XXXX][X]['['VV']']")
             .toFormatter(Locale.ROOT);
 
     private final DateClass storage;
@@ -74,6 +78,12 @@ final class DateCodec {
         } else if (cell.hasInteger()) {
             return new Timestamp(cell.getInteger() * millisPerUnit);
         } else if (cell.hasReal()) {
+            if (cell.getReal() < 0 || cell.getReal() >= JULIAN_DAY_MAX) {
+                throw SqlErrors.of(
+                        "22008",
+                        "cannot read " + CellReader.describe(cell)
+                                + " as a date: a REAL must be a Julian day. Store dates in a column of another type, or set dateClass=real");
+            }
             long millis = Math.round((cell.getReal() - JULIAN_DAY_OF_EPOCH) * MILLIS_PER_DAY);
             return storage == DateClass.REAL
                     ? new Timestamp(millis)
@@ -124,11 +134,12 @@ final class DateCodec {
     }
 
     /** {@return the fields of ISO text; null for other values, and for text that matches a custom pattern} */
-    private @Nullable TemporalAccessor parseIso(Cell cell) {
+    private @Nullable TemporalAccessor parseIso(Cell cell) throws SQLException {
         boolean isCustom = !pattern.equals(SQLiteConfig.DEFAULT_DATE_STRING_FORMAT);
         if (!cell.hasText() || (isCustom && parsePattern(cell, TimeZone.getDefault()) != null)) {
             return null;
         }
+        checkDateExists(cell);
         try {
             TemporalAccessor fields = ISO.parse(cell.getText());
             boolean isEmpty = fields.query(TemporalQueries.localDate()) == null
@@ -136,6 +147,19 @@ final class DateCodec {
             return isEmpty ? null : fields;
         } catch (DateTimeException e) {
             return null;
+        }
+    }
+
+    /** Both parsers would silently turn 31 February into another date. */
+    private static void checkDateExists(Cell cell) throws SQLException {
+        Matcher date = ISO_DATE.matcher(cell.getText());
+        try {
+            if (date.lookingAt()) {
+                LocalDate unused = LocalDate.parse(date.group());
+            }
+        } catch (DateTimeException e) {
+            throw SqlErrors.of(
+                    "22008", "cannot read " + CellReader.describe(cell) + " as a date: there is no such day");
         }
     }
 

@@ -142,7 +142,7 @@ record Script(List<Part> parts, int parameters) {
         int next = order >= 0 ? order : indexOf(tokens, "LIMIT");
         return kind == ParsedStatement.Kind.UPDATE && next >= 0
                 ? tokens.get(next).offset()
-                : statement.text().length();
+                : statement.end();
     }
 
     /** {@return the index of a keyword outside parentheses, or -1} */

@@ -164,9 +164,12 @@ public final class SqlErrors {
         };
     }
 
-    /** {@return the exception for an optional feature of JDBC} */
+    /**
+     * {@return the exception for an optional feature of JDBC} Frameworks probe such features and continue, so the state
+     * is not 0A000, on which HikariCP closes the connection.
+     */
     public static SQLFeatureNotSupportedException unsupported(String feature) {
-        return new SQLFeatureNotSupportedException("the driver does not support " + feature, "0A000");
+        return new SQLFeatureNotSupportedException("the driver does not support " + feature, "0AS02");
     }
 
     static void checkNotNegative(String name, long value) throws SQLException {

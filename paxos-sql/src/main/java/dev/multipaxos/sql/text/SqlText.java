@@ -156,6 +156,16 @@ public record SqlText(String text, List<Token> tokens) {
         return new Scanner(script).all();
     }
 
+    /** {@return the offset after the last token} Only comments follow it, and the last of them may be unterminated. */
+    public int end() {
+        Scanner scanner = new Scanner(text);
+        scanner.at = tokens.get(tokens.size() - 1).offset();
+        if (scanner.at < text.length()) { // Stripping the text also removes spaces that SQLite reads as a name.
+            scanner.next(scanner.at);
+        }
+        return Math.min(scanner.at, text.length());
+    }
+
     /** {@return the first keyword, in capitals} */
     public String verb() {
         return tokens.get(0).kind() == Kind.WORD ? tokens.get(0).text().toUpperCase(Locale.ROOT) : "";
