@@ -40,11 +40,13 @@
     <module>test-fixtures</module>
     <module>paxos-verification</module>
     <module>integrations/paxos-micrometer</module>
+    <module>integrations/paxos-rocksdb</module>
     <module>paxos-live</module>
     <module>paxos-tools</module>
     <module>paxos-sql</module>
     <module>examples</module>
     <module>examples/getting-started</module>
+    <module>examples/metadata</module>
     <module>examples/spring-boot</module>
     <module>benchmarks</module>
   </modules>
@@ -88,6 +90,7 @@
     <protobuf.version>4.36.2</protobuf.version>
     <!-- Generated code rejects an older runtime, so an older protoc generates it. -->
     <protoc.version>4.28.3</protoc.version>
+    <rocksdb.version>11.8.1</rocksdb.version>
     <sqlite.version>3.54.1.0</sqlite.version>
     <slf4j.version>2.0.20</slf4j.version>
     <!-- The oldest supported versions, those of Spring Boot 3.0. The transport is also tested with them, and NettyVersion checks the first. -->
@@ -139,6 +142,11 @@
       <dependency>
         <groupId>dev.multipaxos</groupId>
         <artifactId>paxos-micrometer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-rocksdb</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -199,6 +207,11 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.rocksdb</groupId>
+        <artifactId>rocksdbjni</artifactId>
+        <version>${rocksdb.version}</version>
       </dependency>
       <dependency>
         <groupId>org.xerial</groupId>
@@ -550,7 +563,7 @@
           <doclint>none</doclint>
           <detectJavaApiLink>false</detectJavaApiLink>
           <quiet>true</quiet>
-          <excludePackageNames>dev.multipaxos.retry:dev.multipaxos.session:dev.multipaxos.wire:dev.multipaxos.wire.*:dev.multipaxos.runtime:dev.multipaxos.runtime.*:dev.multipaxos.ranges.*:dev.multipaxos.storage.*:dev.multipaxos.transport.netty.*</excludePackageNames>
+          <excludePackageNames>dev.multipaxos.files:dev.multipaxos.retry:dev.multipaxos.session:dev.multipaxos.wire:dev.multipaxos.wire.*:dev.multipaxos.runtime:dev.multipaxos.runtime.*:dev.multipaxos.ranges.*:dev.multipaxos.storage.*:dev.multipaxos.transport.netty.*</excludePackageNames>
         </configuration>
         <executions>
           <execution>

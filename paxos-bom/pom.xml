@@ -58,6 +58,11 @@
       </dependency>
       <dependency>
         <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-rocksdb</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
         <artifactId>paxos-live</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -47,5 +47,6 @@
       <version>2.0.20</version>
       <scope>runtime</scope>
     </dependency>
+    <dependency><groupId>dev.multipaxos</groupId><artifactId>paxos-rocksdb</artifactId><version>0.1.0-SNAPSHOT</version></dependency>
   </dependencies>
 </project>

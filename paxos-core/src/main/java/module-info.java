@@ -14,6 +14,9 @@ module dev.multipaxos {
     exports dev.multipaxos.core;
     exports dev.multipaxos.operator;
     exports dev.multipaxos.spi;
+    exports dev.multipaxos.files to
+            dev.multipaxos.rocksdb,
+            dev.multipaxos.testkit;
     exports dev.multipaxos.retry to
             dev.multipaxos.ranges,
             dev.multipaxos.sql,
@@ -45,6 +48,8 @@ module dev.multipaxos {
     exports dev.multipaxos.runtime.session to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.snapshot to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.store to
             dev.multipaxos.testkit;
     exports dev.multipaxos.wire to
             dev.multipaxos.testkit,

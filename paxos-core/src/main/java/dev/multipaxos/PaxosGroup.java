@@ -2,6 +2,7 @@ package dev.multipaxos;
 
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.runtime.store.ViewQuery;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.time.Duration;
 import java.util.List;
@@ -79,6 +80,18 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements Loc
                     BiFunction<StateMachine<?, ?>, StateMachine.Context, T> query,
                     Duration deadline) {
                 return readAt(freshness, query, deadline);
+            }
+
+            @Override
+            public <T> CompletableFuture<T> readView(
+                    Freshness freshness, Function<StateMachine<?, ?>, ViewQuery<T>> query, Duration deadline) {
+                return call(
+                        deadline,
+                        (open, left) -> open.node()
+                                .readView(
+                                        freshness.inGroup(open.node().groupId()),
+                                        () -> query.apply(open.machine()),
+                                        left));
             }
 
             @Override

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -176,6 +177,18 @@ public final class PaxosHost implements AutoCloseable {
                 .filter(group -> !group.ending())
                 .map(GroupEntry::name)
                 .toList();
+    }
+
+    /**
+     * Lists the store numbers (see {@link GroupType.Factory}) of all groups on this host, including stopped groups. A
+     * store that existed before this call and is not listed is an orphan, which can be deleted once it is closed. With
+     * a {@link StoreFactory}, the host deletes orphans itself.
+     *
+     * @return the numbers. The future fails with {@link PaxosException.Unavailable} if no majority of the hosts
+     *     confirms that the list is up to date
+     */
+    public CompletableFuture<Set<Integer>> liveStores() {
+        return runtime.calls().liveStores();
     }
 
     /** {@return the status of each group on this host, sorted by name} Idle groups are not woken. */

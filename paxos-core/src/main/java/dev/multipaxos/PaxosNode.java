@@ -7,6 +7,7 @@ import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.node.NodeStart;
+import dev.multipaxos.runtime.store.ViewQuery;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -124,6 +126,12 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
                     BiFunction<StateMachine<?, ?>, StateMachine.Context, T> query,
                     Duration deadline) {
                 return member.read(freshness, at -> query.apply(stateMachine, at), deadline);
+            }
+
+            @Override
+            public <T> CompletableFuture<T> readView(
+                    Freshness freshness, Function<StateMachine<?, ?>, ViewQuery<T>> query, Duration deadline) {
+                return member.readView(freshness, () -> query.apply(stateMachine), deadline);
             }
 
             @Override

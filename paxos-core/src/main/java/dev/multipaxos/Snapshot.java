@@ -6,6 +6,10 @@ import java.io.OutputStream;
 /**
  * The state of a {@link StateMachine} at one slot, captured so that it can be written while the state machine keeps
  * applying commands.
+ *
+ * <p>A snapshot that holds resources should also implement {@link AutoCloseable}. The library then closes it exactly
+ * once, whether or not it was written. If the library abandons any other snapshot of a {@link DurableStateMachine}, it
+ * calls {@link #writeTo} with a stream that fails on the first write.
  */
 @FunctionalInterface
 public interface Snapshot {

@@ -1,5 +1,6 @@
 package dev.multipaxos;
 
+import dev.multipaxos.runtime.store.ViewQuery;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threading.</b> The methods may be called from any thread and do not block. The query runs on the apply thread
  * ({@code paxos-ID-apply}) between two commands, so it must be fast and must not modify the state. The query's result
  * is used on other threads, so the result must not refer to data that later commands modify. For example, if the state
- * is a map, return a number or a copy of the map, not the map itself.
+ * is a map, return a number or a copy of the map, not the map itself. For slow queries, use {@link #readView}.
  *
  * @param <S> the type of the state machine
  */
@@ -26,6 +27,9 @@ public final class StateReader<S> {
     interface Source {
         <T> CompletableFuture<T> read(
                 Freshness freshness, BiFunction<StateMachine<?, ?>, StateMachine.Context, T> query, Duration deadline);
+
+        <T> CompletableFuture<T> readView(
+                Freshness freshness, Function<StateMachine<?, ?>, ViewQuery<T>> query, Duration deadline);
 
         void begin(LocalWatch<StateMachine<?, ?>, ?> watch);
     }
@@ -117,6 +121,44 @@ public final class StateReader<S> {
             Freshness freshness, BiFunction<? super S, ? super StateMachine.Context, ? extends T> query) {
         Objects.requireNonNull(query, "query");
         return source.read(freshness, (machine, at) -> query.apply(state(machine), at), callDeadline);
+    }
+
+    /**
+     * Reads a view of a {@link ViewStateMachine}, with the default timeout {@link Timing#callDeadline}.
+     *
+     * @param consistency the consistency level
+     * @param view opens the view, for example {@code Metadata::view}
+     * @param query computes the result from the view
+     * @param <V> the type of the view
+     * @param <T> the type of the result
+     * @return a future as described for {@link #readView(Freshness, Function, Function, Duration)}
+     */
+    public <V extends AutoCloseable, T> CompletableFuture<T> readView(
+            Consistency consistency, Function<? super S, V> view, Function<? super V, ? extends T> query) {
+        return readView(Freshness.of(consistency), view, query, callDeadline);
+    }
+
+    /**
+     * Reads a view of a {@link ViewStateMachine}. The query runs on a query thread, so it does not delay commands.
+     *
+     * @param freshness the freshness requirement
+     * @param view opens the view on the apply thread, for example {@code Metadata::view}
+     * @param query computes the result. The view is closed afterwards, so the result must not refer to it
+     * @param deadline the request timeout. A query that exceeds it is not interrupted
+     * @param <V> the type of the view
+     * @param <T> the type of the result
+     * @return a future as described for {@link #read(Consistency, Function, Duration)}. It fails with {@link
+     *     IllegalArgumentException} if the state machine is not a {@code ViewStateMachine}
+     */
+    public <V extends AutoCloseable, T> CompletableFuture<T> readView(
+            Freshness freshness,
+            Function<? super S, V> view,
+            Function<? super V, ? extends T> query,
+            Duration deadline) {
+        Objects.requireNonNull(freshness, "freshness");
+        Objects.requireNonNull(view, "view");
+        Objects.requireNonNull(query, "query");
+        return source.readView(freshness, machine -> ViewQuery.of(view.apply(state(machine)), query), deadline);
     }
 
     /**

@@ -232,4 +232,15 @@ public interface SnapshotStore {
      * @throws StorageException if the store is closed
      */
     default void remove(int group) throws StorageException {}
+
+    /**
+     * Deletes the snapshots of a group that end before a slot, including the newest. The node calls this method when a
+     * state machine's own store and the trimmed journal have both passed that slot. An open snapshot stays readable
+     * until its last reader closes. A crash may leave some snapshots undeleted. The default deletes nothing.
+     *
+     * @param group the group
+     * @param slot the lowest slot whose snapshots are kept
+     * @throws StorageException if the store is closed
+     */
+    default void discardBefore(int group, long slot) throws StorageException {}
 }

@@ -80,7 +80,13 @@ class SnapshotRepairTest {
 
     private final JournalWriter journal = new JournalWriter(EMPTY_JOURNAL, 1, new JournalMetadata(), mailbox);
     private final JournalTrim trim = new JournalTrim(
-            1, ON_DEMAND, PAST, JournalHost.onThread(journal, mailbox::poke), from -> Long.MAX_VALUE, slot -> {});
+            1,
+            ON_DEMAND,
+            PAST,
+            JournalHost.onThread(journal, mailbox::poke),
+            from -> Long.MAX_VALUE,
+            slot -> {},
+            slot -> {});
     private final Snapshots snapshots = new Snapshots(1, ON_DEMAND, PAST, apply, job, journal, trim, event -> {});
 
     private void executeUpTo(long slot) {

@@ -230,6 +230,12 @@ final class MemorySnapshots implements SnapshotStore {
         all.removeIf(stored -> stored.id.group() == group);
     }
 
+    @Override
+    public synchronized void discardBefore(int group, long slot) throws StorageException {
+        checkOpen(openCount);
+        all.removeIf(stored -> stored.id.group() == group && stored.id.slot() < slot);
+    }
+
     private @Nullable StorageException unread(int group) {
         return all.stream()
                 .filter(stored -> stored.id.group() == group && stored.kind == Kind.COUNTS)

@@ -66,6 +66,8 @@ class ArchitectureTest {
             List.of(
                     "session",
                     "loop",
+                    "store",
+                    "checkpoint",
                     "execution",
                     "divergence",
                     "journal",

@@ -47,6 +47,7 @@ import peerbench.Replica;
  * <li>{@code read} sets the freshness of reads: {@code quorum}, {@code age} (at most one second old), {@code bookmark}
  *     or {@code local}.
  * <li>{@code replicas=5} sets the number of replicas.
+ * <li>{@code store=rocksdb} stores each command in RocksDB, for steps that only write.
  * <li>{@code metrics=true} records Prometheus metrics.
  * <li>{@code codec=own} decodes commands with an application-defined codec instead of a built-in codec. The leader must
  *     run such a codec on another thread.
@@ -80,10 +81,13 @@ public final class PaxosPeer implements Peer {
     public Replica start(int id, Env env) {
         Counter counter = new Counter();
         Freshness freshness = freshness(env);
-        PaxosNode<Bytes, Long> node = PaxosNode.builder(counter, commands(env), Codec.int64())
+        boolean isStored = env.option("store", "heap").equals("rocksdb");
+        StateMachine<Bytes, Long> machine =
+                isStored ? new RocksTable(env.data(id).resolve("store"), () -> ++counter.count) : counter;
+        PaxosNode<Bytes, Long> node = PaxosNode.builder(machine, commands(env), Codec.int64())
                 .member(id + 1, Membership.of(members(env)))
                 .bind(env.listenHost() + ":" + env.port(id, 0))
-                .storage(FileStorage.at(env.data(id)))
+                .storage(FileStorage.at(isStored ? env.data(id).resolve("journal") : env.data(id)))
                 .transport(transport(id, env))
                 .forceOnLoop(env.flag("loop", false))
                 .timing(timing(env))

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.EncodedService;
@@ -12,6 +13,7 @@ import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.Digest;
@@ -29,12 +31,15 @@ import org.jspecify.annotations.Nullable;
  * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link RequestBudget}
  * until it completes.
  *
- * <p>Owned by the event loop. Like every read, a query runs on the apply thread. A {@link
+ * <p>Owned by the event loop. A query runs on the apply thread, or on a query thread if it has a view. A {@link
  * dev.multipaxos.service.RequestService} may respond later, from any thread.
  */
 final class ClientQueries {
 
     private static final int TEXT_CHARS_MAX = 500;
+
+    /** The interval between reports that a query is still running. */
+    private static final long RUNNING_NANOS = 100_000_000;
 
     /**
      * The interval at which a client repeats a watch query (a query that waits for its result to change). The
@@ -91,6 +96,7 @@ final class ClientQueries {
         if (taken.enter(1, query.query().length())) {
             long patience = watches ? Math.min(deadlineNanos, WATCH_NANOS) : deadlineNanos;
             ClientQuery read = new ClientQuery(connection, caller, query, taken, nowNanos + patience);
+            read.reportedNanos = nowNanos;
             reads.add(query.terms().guarantee(), read);
         } else {
             outbox.sendToClient(connection, new ClientMessage.QueryResult(query.id(), Status.OVERLOADED, Bytes.EMPTY));
@@ -120,6 +126,8 @@ final class ClientQueries {
         private final AtomicBoolean over = new AtomicBoolean();
         private volatile @Nullable Bytes query; // null once completed
         private @Nullable String topic; // set by the apply thread when the query starts watching
+        private volatile boolean hasView; // whether the query was passed to a query thread
+        private long reportedNanos; // when the query arrived or was last reported as running
         private volatile boolean waits; // whether the query is waiting for its result to change
 
         ClientQuery(long connection, Caller caller, ClientMessage.Query query, RequestBudget taken, long deadline) {
@@ -149,9 +157,21 @@ final class ClientQueries {
             return terms;
         }
 
+        /** Tells the client that a slow query is still running, so that it does not repeat the query elsewhere. */
+        @Override
+        public void onWaiting(long nowNanos) {
+            if (hasView && nowNanos - reportedNanos >= RUNNING_NANOS) {
+                reportedNanos = nowNanos;
+                outbox.sendToClient(connection, ClientMessage.QueryResult.stillRunning(id));
+            }
+        }
+
         @Override
         public void expire(String why) {
-            if (known == 0) {
+            if (hasView) { // A retry would only occupy another query thread.
+                reject("the query did not finish within the member's Timing.callDeadline of "
+                        + deadlineNanos / 1_000_000 + " ms, which includes the wait for other queries");
+            } else if (known == 0) {
                 end(Status.UNKNOWN, Bytes.EMPTY);
             } else if (waits) { // the result has not changed
                 end(Status.UNKNOWN, Bytes.EMPTY);
@@ -178,9 +198,22 @@ final class ClientQueries {
                 end(Status.QUERY_FAILED, clipped(refusal));
                 return true;
             }
+            QueryRunner runner = execution.queryRunner();
+            if (runner != null && known == 0 && !execution.hasService()) {
+                hasView = runner.submit(
+                        () -> execution.openQuery(at, asked),
+                        mayAnswer,
+                        new QueryRunner.Receiver<>(
+                                this::isOver,
+                                result -> respond(result, at.slot()),
+                                thrown -> reject(ReplacedJar.reason(thrown))));
+                return hasView;
+            }
             Bytes answer;
             try {
                 answer = known == 0 ? execution.serveOrQuery(at, asked, this) : execution.query(at, asked);
+            } catch (StoreFailedException e) {
+                throw e;
             } catch (Throwable thrown) { // the query failed or is unsupported; report that to the client
                 if (mayAnswer.getAsBoolean()) {
                     end(Status.QUERY_FAILED, clipped(ReplacedJar.reason(thrown)));

@@ -292,6 +292,8 @@ public final class PendingReads {
                             ? lagMessage(read)
                             : "no leader confirmed it"
                                     + lastReadIndex.tooOld(read.terms().ageNanos()));
+        } else if (isReady && !read.isOver()) {
+            read.onWaiting(nowNanos);
         }
         return read.isOver();
     }

@@ -5,11 +5,16 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.store.QueryRunner;
+import dev.multipaxos.runtime.store.ViewQuery;
 import dev.multipaxos.wire.client.ReadTerms;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * A read by the local application.
@@ -20,8 +25,10 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
 
     private final Freshness freshness;
     private final ReadTerms terms;
-    private final Function<StateMachine.Context, T> query;
+    private final BiPredicate<StateMachine.Context, BooleanSupplier> execution;
+    private volatile boolean hasView;
 
+    /** Creates a read that runs on the apply thread. */
     public ReadCall(
             RequestBudget requestBudget,
             Freshness freshness,
@@ -29,8 +36,31 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
             long deadlineNanos) {
         super(requestBudget, 0, deadlineNanos);
         this.freshness = freshness;
-        this.terms = ReadTerms.of(freshness.consistency().name(), freshness.afterSlot(), freshness.ageNanos());
-        this.query = query;
+        this.terms = terms(freshness);
+        this.execution = (at, mayAnswer) -> runNow(query, at, mayAnswer);
+    }
+
+    /** Creates a read that opens a view on the apply thread, and runs on a query thread. */
+    public ReadCall(
+            RequestBudget requestBudget,
+            Freshness freshness,
+            QueryRunner runner,
+            Supplier<ViewQuery<T>> open,
+            long deadlineNanos) {
+        super(requestBudget, 0, deadlineNanos);
+        this.freshness = freshness;
+        this.terms = terms(freshness);
+        this.execution = (at, mayAnswer) -> {
+            hasView = runner.submit(
+                    open,
+                    mayAnswer,
+                    new QueryRunner.Receiver<>(this::isOver, found -> succeedAt(at, found), this::fail));
+            return hasView;
+        };
+    }
+
+    private static ReadTerms terms(Freshness freshness) {
+        return ReadTerms.of(freshness.consistency().name(), freshness.afterSlot(), freshness.ageNanos());
     }
 
     @Override
@@ -44,15 +74,18 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
     }
 
     @Override
-    public boolean run(
-            StateMachine.Context at,
-            BooleanSupplier mayAnswer) { // an exception from the query fails the call, not the node
-        if (isOver()) {
-            return true;
-        }
+    public boolean run(StateMachine.Context at, BooleanSupplier mayAnswer) {
+        return isOver() || execution.test(at, mayAnswer);
+    }
+
+    /** An exception from the query fails the call. Only a failure of the store stops the node. */
+    private boolean runNow(
+            Function<StateMachine.Context, T> query, StateMachine.Context at, BooleanSupplier mayAnswer) {
         T found;
         try {
             found = query.apply(at);
+        } catch (StoreFailedException e) {
+            throw e;
         } catch (Throwable thrown) {
             if (mayAnswer.getAsBoolean()) {
                 fail(thrown);
@@ -60,13 +93,17 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
             return isOver();
         }
         if (mayAnswer.getAsBoolean()) {
-            Bookmark bookmark = freshness.bookmark();
-            if (bookmark != null) {
-                bookmark.raise(at.slot());
-            }
-            succeed(found);
+            succeedAt(at, found);
         }
         return isOver();
+    }
+
+    private void succeedAt(StateMachine.Context at, T found) {
+        Bookmark bookmark = freshness.bookmark();
+        if (bookmark != null) {
+            bookmark.raise(at.slot());
+        }
+        succeed(found);
     }
 
     @Override
@@ -81,6 +118,9 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
 
     @Override
     public void expire(String why) {
-        fail(new PaxosException.Unavailable("the deadline passed before the read could run: " + why));
+        fail(new PaxosException.Unavailable(
+                hasView
+                        ? "the deadline passed while the query was running or waiting for other queries (ViewStateMachine.concurrentQueries)"
+                        : "the deadline passed before the read could run: " + why));
     }
 }

@@ -10,9 +10,12 @@ import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LogClock;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.store.StoreLifecycle;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The services that a process provides to one member of a group. A standalone node has these services to itself. On a
@@ -43,6 +46,13 @@ public interface Environment {
      * @param loop the callbacks for a queue that writes on the loop's own thread
      */
     JournalQueue journal(JournalWriter writer, Runnable wake, JournalJob.Context loop);
+
+    /** {@return the threads that run queries on views} */
+    Executor queryThreads();
+
+    /** {@return the life cycle that closes the member's state machine; null if that cannot have a store} */
+    @Nullable
+    StoreLifecycle storeLifecycle();
 
     /** {@return the clock that stamps the member's proposals} The arguments are passed to its constructor. */
     LogClock logClock(LongSupplier logMillis, LongSupplier timerMillis, Runnable askSessions);

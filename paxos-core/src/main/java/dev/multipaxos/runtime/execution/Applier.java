@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.InterruptFlag;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -69,7 +71,11 @@ public final class Applier implements Job {
     private record Capture(Consumer<CapturedState> writer, long above) implements Task {
         @Override
         public void run(Applier apply) {
-            apply.onCapture(writer, above);
+            if (apply.snapshots.execution().hasCheckpoints()) {
+                apply.afterFlush(() -> apply.onCapture(writer, above)); // The checkpoint then has little left to flush.
+            } else {
+                apply.onCapture(writer, above);
+            }
         }
     }
 
@@ -77,7 +83,8 @@ public final class Applier implements Job {
     private record AskStored() implements Task {
         @Override
         public void run(Applier apply) {
-            apply.mailbox.add(new Stored(apply.snapshots.execution().durableSlot()));
+            apply.afterFlush(() ->
+                    apply.mailbox.add(new Stored(apply.snapshots.execution().durableSlot())));
         }
     }
 
@@ -479,6 +486,20 @@ public final class Applier implements Job {
         return now;
     }
 
+    /** Flushes the store, and then runs an action on the apply thread. Commands continue meanwhile. */
+    private void afterFlush(Runnable action) {
+        CompletableFuture<?> flush = snapshots.execution().requestFlush();
+        if (flush == null) {
+            action.run();
+            return;
+        }
+        LoopEvent<ExecutionEvents> flushed = loop -> run(() -> {
+            flush.join(); // A failed flush stops the member.
+            action.run();
+        });
+        CompletableFuture<?> unused = flush.whenComplete((result, failure) -> mailbox.add(flushed));
+    }
+
     private void onCapture(Consumer<CapturedState> writer, long above) {
         if (executed <= Math.max(0, above)) {
             mailbox.add(new Unchanged(executed));
@@ -487,6 +508,8 @@ public final class Applier implements Job {
         CapturedState captured;
         try {
             captured = snapshots.execution().capture(executed);
+        } catch (StoreFailedException e) {
+            throw e;
         } catch (RuntimeException e) {
             LOG.warn(
                     "`snapshot` of the state machine threw after slot {}; the node continues without a new"

@@ -4,6 +4,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.session.SessionTable;
+import dev.multipaxos.runtime.store.Resources;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.stored.SnapshotPart;
@@ -44,6 +45,21 @@ public record CapturedState(
      * @throws IOException if {@code out} or the state machine fails
      */
     public void writeTo(OutputStream out, BootstrapConfig founding, long nowMillis) throws IOException {
+        writeLibraryState(out, founding, nowMillis);
+        try {
+            application.writeTo(out);
+        } finally {
+            InterruptFlag.clear();
+        }
+    }
+
+    /** Releases the application's snapshot, whether or not it was written. Call this method once. */
+    public void release() {
+        Resources.closeSnapshot(application);
+    }
+
+    /** Writes the part of the snapshot that precedes the application's data. */
+    public void writeLibraryState(OutputStream out, BootstrapConfig founding, long nowMillis) throws IOException {
         int count = sessions.sessions().size();
         SessionTable.write(
                 new SnapshotPart.Header(
@@ -51,10 +67,5 @@ public record CapturedState(
                 out);
         SessionTable.write(new SnapshotPart.Configuration(FOUNDING_SLOT, founding), out);
         sessions.writeTo(out);
-        try {
-            application.writeTo(out);
-        } finally {
-            InterruptFlag.clear();
-        }
     }
 }

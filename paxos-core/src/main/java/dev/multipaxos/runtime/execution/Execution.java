@@ -1,13 +1,21 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Codec;
 import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.ManagedStateMachine;
+import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.ViewStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.checkpoint.CapturedCheckpoint;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.runtime.store.QueryRunner;
+import dev.multipaxos.runtime.store.ViewQuery;
+import dev.multipaxos.runtime.store.WrittenOnceSnapshot;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
@@ -17,10 +25,12 @@ import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +61,7 @@ public final class Execution<C, R> implements SlotExecution {
     private final LogEvents events;
     private @Nullable DigestAccumulator digestAccumulator; // null while the journal is replayed
     private @Nullable EncodedService<C, R> service; // null unless the state machine is attached as a service
+    private @Nullable QueryRunner queryRunner;
     private volatile int sessionCount;
     private volatile long answerBytes;
     private volatile long logTimeMillis;
@@ -123,6 +134,16 @@ public final class Execution<C, R> implements SlotExecution {
         return service != null;
     }
 
+    /** Runs queries on the views of a {@link ViewStateMachine}. Must be called before the apply thread starts. */
+    public void enableViews(QueryRunner by) {
+        queryRunner = by;
+    }
+
+    /** {@return the runner of queries on views; null if the state machine has no views} */
+    public @Nullable QueryRunner queryRunner() {
+        return queryRunner;
+    }
+
     /** Enables digests of the state machine's results and state. Must be called before the apply thread starts. */
     public void enableDigests(DigestAccumulator by) {
         digestAccumulator = by;
@@ -143,6 +164,21 @@ public final class Execution<C, R> implements SlotExecution {
     /** {@return the last slot that is durable in the state machine's own store; 0 if it has no store} */
     long durableSlot() {
         return durable == null ? 0 : durable.durableSlot();
+    }
+
+    /** {@return the flush that the store has started; null if the library cannot flush the store} */
+    @Nullable
+    CompletableFuture<?> requestFlush() {
+        try {
+            return durable instanceof ManagedStateMachine<C, R> managed ? managed.requestFlush() : null;
+        } finally {
+            InterruptFlag.clear();
+        }
+    }
+
+    /** {@return whether the state machine's snapshots are checkpoints} */
+    public boolean hasCheckpoints() {
+        return durable instanceof CheckpointStateMachine;
     }
 
     @Override
@@ -346,12 +382,20 @@ public final class Execution<C, R> implements SlotExecution {
      */
     public CapturedState capture(long slot) {
         return new CapturedState(
-                slot,
-                sessions.capture(),
-                levels.now(),
-                members.changed(),
-                identity.instanceId(),
-                stateMachine.snapshot());
+                slot, sessions.capture(), levels.now(), members.changed(), identity.instanceId(), snapshot(slot));
+    }
+
+    private Snapshot snapshot(long slot) {
+        Snapshot snapshot = stateMachine.snapshot();
+        // The journal is trimmed up to a snapshot, and a checkpoint does not survive a restart.
+        if (snapshot instanceof CapturedCheckpoint checkpoint
+                && durable instanceof CheckpointStateMachine
+                && durableSlot() < slot) {
+            checkpoint.close();
+            throw new IllegalStateException("`checkpoint` must make slot " + slot
+                    + " durable, but `durableSlot` then returned " + durableSlot());
+        }
+        return durable == null || snapshot instanceof AutoCloseable ? snapshot : new WrittenOnceSnapshot(snapshot);
     }
 
     /**
@@ -365,6 +409,11 @@ public final class Execution<C, R> implements SlotExecution {
      *     changed; or if the state machine failed to restore the snapshot, which leaves the state undefined
      */
     public void restore(SnapshotPart.Header header, InputStream in) throws IOException {
+        restore(header, in, null);
+    }
+
+    /** Restores a snapshot. If {@code files} is not null, the state machine installs that checkpoint. */
+    void restore(SnapshotPart.Header header, InputStream in, @Nullable Path files) throws IOException {
         sessions.restore(header, in);
         levels.raise("The snapshot of slot " + header.slot(), header.levels());
         levels.forgetStored();
@@ -374,6 +423,8 @@ public final class Execution<C, R> implements SlotExecution {
         try {
             if (durable == null) {
                 stateMachine.restore(in);
+            } else if (files != null && durable instanceof CheckpointStateMachine<C, R> engine) {
+                engine.installCheckpoint(header.slot(), entries(header.slot(), sessions.takeAll()), files);
             } else {
                 durable.install(header.slot(), entries(header.slot(), sessions.takeAll()), in);
             }
@@ -450,6 +501,17 @@ public final class Execution<C, R> implements SlotExecution {
     /** Runs a client's query, and propagates exceptions from the state machine or a codec. Apply thread only. */
     public Bytes query(StateMachine.Context at, Bytes query) {
         return responseEncoder.encodeOrThrow(stateMachine.query(at, decode(query)));
+    }
+
+    /** Opens a view for a client's query. The query is decoded and run later. Apply thread only. */
+    public ViewQuery<Bytes> openQuery(StateMachine.Context at, Bytes query) {
+        return openQuery((ViewStateMachine<C, R, ?>) stateMachine.wrapped(), at, query);
+    }
+
+    private <V extends AutoCloseable> ViewQuery<Bytes> openQuery(
+            ViewStateMachine<C, R, V> machine, StateMachine.Context at, Bytes query) {
+        return ViewQuery.of(
+                machine.view(), view -> responseEncoder.encodeOrThrow(machine.query(at, decode(query), view)));
     }
 
     /**

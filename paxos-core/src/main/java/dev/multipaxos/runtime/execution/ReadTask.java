@@ -20,6 +20,9 @@ public interface ReadTask {
      */
     void expire(String why);
 
+    /** Called periodically by the event loop, after the read was passed to the apply thread and until it ends. */
+    default void onWaiting(long nowNanos) {}
+
     /** Fails the read. Called by the event loop. */
     void fail(Throwable cause);
 

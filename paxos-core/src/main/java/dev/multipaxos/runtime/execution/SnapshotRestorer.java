@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -11,6 +13,7 @@ import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -92,12 +95,15 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
      */
     public Restored tryOut(SnapshotStore.Id id, BooleanSupplier dispensable) throws StorageException {
         try (SnapshotStore.Reader reader = open(id)) {
-            SnapshotStore.verify(reader);
+            boolean isCheckpoint = receivedFiles(id) != null; // Its files were verified as they arrived.
+            if (!isCheckpoint) {
+                SnapshotStore.verify(reader);
+            }
             SnapshotInput in = new SnapshotInput(reader);
             SnapshotPart.Header header = readHeader(id, in);
             execution.levels().check("The snapshot of slot " + id.slot(), header.levels());
             restore(id, header, in, dispensable);
-            Restored restored = new Restored(header, id.bytes() - in.position());
+            Restored restored = new Restored(header, isCheckpoint ? 0 : id.bytes() - in.position());
             if (restored.unreadBytes() > 0) {
                 LOG.warn(
                         "`restore` has not read the last {} of the {} bytes of the snapshot of slot {}. If"
@@ -123,8 +129,11 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
     private void restore(SnapshotStore.Id id, SnapshotPart.Header header, SnapshotInput in, BooleanSupplier dispensable)
             throws IOException {
         try {
-            execution.restore(header, in);
+            execution.restore(header, in, receivedFiles(id));
         } catch (IllegalStateException | Error e) {
+            if (StoreFailedException.unwrap(e) instanceof StoreFailedException ofStore) {
+                throw ofStore; // The snapshot is not at fault, so it is kept.
+            }
             StorageException failure = in.failure();
             if (failure == null) {
                 IllegalStateException refusal =
@@ -198,6 +207,10 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig founding, Ex
             LOG.warn("the newest verified snapshot cannot be read to its end: {}", e.getMessage());
             return 0;
         }
+    }
+
+    private @Nullable Path receivedFiles(SnapshotStore.Id id) {
+        return store instanceof CheckpointStore checkpoints ? checkpoints.receivedFiles(id) : null;
     }
 
     private SnapshotStore.Reader open(SnapshotStore.Id id) throws StorageException {

@@ -183,7 +183,8 @@ final class AdminService implements AdminHandler {
      */
     private void ensureSnapshot(long connection, Operate asked) {
         CompletableFuture<Long> last = snapshot;
-        long newest = parts.snapshots().view().slot();
+        long newest = parts.snapshots().availableSlot();
+        boolean isDeleted = newest < parts.snapshots().view().slot();
         if (newest > 0 && newest >= asked.slot()) {
             copySnapshot(connection, asked);
         } else if (last != null && last.isCompletedExceptionally() && snapshotReaches >= asked.slot()) {
@@ -192,7 +193,7 @@ final class AdminService implements AdminHandler {
                 refuse(connection, asked, failure);
                 return null;
             });
-        } else if (last != null && last.isDone() && snapshotReaches >= asked.slot()) {
+        } else if (last != null && last.isDone() && snapshotReaches >= asked.slot() && !isDeleted) {
             copySnapshot(connection, asked); // the response reports why no snapshot is available
         } else {
             if (last == null || last.isDone()) {

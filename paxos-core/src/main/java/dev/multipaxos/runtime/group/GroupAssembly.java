@@ -1,7 +1,9 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.ViewStateMachine;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
@@ -18,6 +20,7 @@ import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.ProposeCall;
+import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.environment.Environment;
@@ -64,10 +67,14 @@ import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.runtime.startup.ProtocolNumbers;
 import dev.multipaxos.runtime.startup.RecoveredState;
+import dev.multipaxos.runtime.store.QueryRunner;
+import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
@@ -190,18 +197,19 @@ public final class GroupAssembly {
         }
         outcomes = new ClientOutcomes(gatheredBytesMax(), answerBytesMax(), mailbox);
         check = new CommandCheck(mailbox);
+        SnapshotStore snapshotStore = snapshotStore();
+        enableViews();
         apply = new Applier(
                 slots,
-                new SnapshotRestorer(settings.storage().snapshots(), identity.founding(), execution),
+                new SnapshotRestorer(snapshotStore, identity.founding(), execution),
                 recoveredState.durable().executed(),
                 new CallOutcomes(new ProposalOutcomes(session, mailbox), outcomes),
                 mailbox,
                 meters);
         apply.begin(recoveredState.initialSnapshotState().snapshot().slot());
 
-        snapshotJob =
-                new SnapshotJob(node, identity.founding(), settings.storage().snapshots(), mailbox, time, meters);
-        transfers = transfers(wiring);
+        snapshotJob = new SnapshotJob(node, identity.founding(), snapshotStore, mailbox, time, meters);
+        transfers = transfers(wiring, snapshotStore);
         reader = new LogReader(
                 settings.storage(),
                 settings.group(),
@@ -437,13 +445,33 @@ public final class GroupAssembly {
                 settings.timing().callDeadline().toNanos());
     }
 
-    private TransferJob transfers(Wiring wiring) {
+    private SnapshotStore snapshotStore() {
+        SnapshotStore files = settings.storage().snapshots();
+        return settings.stateMachine() instanceof CheckpointStateMachine<?, ?> machine
+                ? new CheckpointStore(machine, files, time)
+                : files;
+    }
+
+    private void enableViews() {
+        if (settings.stateMachine() instanceof ViewStateMachine<?, ?, ?> machine) {
+            execution.enableViews(new QueryRunner(
+                    machine.concurrentQueries(),
+                    environment.queryThreads(),
+                    Objects.requireNonNullElseGet(environment.storeLifecycle(), StoreLifecycle::new),
+                    failure -> mailbox.add(loop -> {
+                        throw failure;
+                    })));
+        }
+    }
+
+    private TransferJob transfers(Wiring wiring, SnapshotStore snapshotStore) {
         int frameBytes =
                 // the frame limit that every member accepts, regardless of when the member was started
                 identity.frameBytes(execution.levels().now());
         return new TransferJob(
                 identity,
                 settings,
+                snapshotStore,
                 journal,
                 Math.min(PART_BYTES_MAX, frameBytes - ProtocolNumbers.FRAME_OVERHEAD_BYTES),
                 apply::covered,
@@ -536,7 +564,8 @@ public final class GroupAssembly {
                 recoveredState.initialSnapshotState(),
                 storage,
                 transfers::lowestNeeded,
-                slot -> driver.handle(new Input.Snapshotted(slot)));
+                slot -> driver.handle(new Input.Snapshotted(slot)),
+                transfers::discardBefore);
         Snapshots made = new Snapshots(
                 node,
                 settings.retention(),

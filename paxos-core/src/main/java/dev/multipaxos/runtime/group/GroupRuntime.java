@@ -40,6 +40,8 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.runtime.store.QueryRunner;
+import dev.multipaxos.runtime.store.ViewQuery;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashSet;
@@ -169,6 +171,19 @@ public final class GroupRuntime<C, R> {
         }
         ReadCall<T> call = new ReadCall<>(requestBudget, freshness, query, deadlineNanos);
         return submit(call);
+    }
+
+    /** Implements {@link dev.multipaxos.StateReader#readView(Freshness, Function, Function, Duration)}. */
+    public <T> CompletableFuture<T> readView(Freshness freshness, Supplier<ViewQuery<T>> open, Duration deadline) {
+        long deadlineNanos = deadline(deadline);
+        QueryRunner runner = assembly.execution().queryRunner();
+        if (runner == null) {
+            return CompletableFuture.failedFuture(new IllegalArgumentException("readView needs a ViewStateMachine, and "
+                    + settings.stateMachine().getClass().getName() + " is not one"));
+        } else if (!requestBudget.enter(1, 0)) {
+            return refused(overloaded());
+        }
+        return submit(new ReadCall<>(requestBudget, freshness, runner, open, deadlineNanos));
     }
 
     /** Implements {@link dev.multipaxos.service.ServiceLink#callLeader}. */

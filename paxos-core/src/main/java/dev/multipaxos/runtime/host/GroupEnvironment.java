@@ -17,10 +17,13 @@ import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.NodeRuntime;
+import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The environment of a group on a host. The threads, the journal and the port belong to the host, and the meters belong
@@ -33,7 +36,8 @@ final class GroupEnvironment implements Environment {
             TimeSource time,
             SharedWrites writes,
             NodeRuntime<CatalogCommand, CatalogCommand.Answer> catalogRuntime,
-            Callbacks callbacks) {}
+            Callbacks callbacks,
+            Executor queryThreads) {}
 
     /** The number is small because a host may run thousands of groups. */
     private static final int DIGEST_MARKS = 8;
@@ -44,6 +48,7 @@ final class GroupEnvironment implements Environment {
     private final GroupConfig<?, ?> config;
     private final RequestBudget requestBudget;
     private final Runnable written;
+    private final @Nullable StoreLifecycle storeLifecycle;
 
     /**
      * Creates the environment.
@@ -57,13 +62,15 @@ final class GroupEnvironment implements Environment {
             HostedType<?, ?, ?> type,
             GroupConfig<?, ?> config,
             RequestBudget requestBudget,
-            Runnable written) {
+            Runnable written,
+            @Nullable StoreLifecycle storeLifecycle) {
         this.loop = loop;
         this.host = host;
         this.type = type;
         this.config = config;
         this.requestBudget = requestBudget;
         this.written = written;
+        this.storeLifecycle = storeLifecycle;
     }
 
     @Override
@@ -99,6 +106,16 @@ final class GroupEnvironment implements Environment {
                 new LogClock(time::currentTimeMillis, loop::runningMillis, logMillis, timerMillis, askSessions);
         clock.readRarely(() -> time.nanoTime() / 1_000_000);
         return clock;
+    }
+
+    @Override
+    public Executor queryThreads() {
+        return host.queryThreads();
+    }
+
+    @Override
+    public @Nullable StoreLifecycle storeLifecycle() {
+        return storeLifecycle;
     }
 
     @Override

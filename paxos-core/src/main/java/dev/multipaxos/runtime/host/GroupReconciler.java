@@ -7,9 +7,11 @@ import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.host.monitor.GroupWarnings;
+import dev.multipaxos.runtime.host.workers.StoreCleaner;
 import dev.multipaxos.runtime.loop.ListenerQueue;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -20,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +45,8 @@ final class GroupReconciler {
             GroupWarnings warnings,
             int self,
             HostedGroup.Parts groups,
-            HostedType.Parts types) {}
+            HostedType.Parts types,
+            StoreCleaner stores) {}
 
     private static final Logger LOG = NodeLog.of(GroupReconciler.class);
 
@@ -69,6 +73,7 @@ final class GroupReconciler {
     private final Set<Integer> ending = new HashSet<>();
     private final Set<HostedGroup<?, ?, ?>> unseeded = new HashSet<>(); // The groups that are ready for an upload.
     private boolean isCurrent;
+    private final Set<Integer> leftBeforeCurrent = new HashSet<>(); // Their stores may not be closed yet.
 
     GroupReconciler(HostLoop loop, Parts host) {
         this.loop = loop;
@@ -213,7 +218,16 @@ final class GroupReconciler {
 
         String name = group.entry().name();
         int number = group.own().number();
-        host.storage().delete(number, () -> host.herald().dispatch(listener -> listener.groupLeft(name, number)));
+        StoreLifecycle store = group.storeLifecycle();
+        if (!isCurrent) {
+            leftBeforeCurrent.add(number);
+        }
+        host.storage().delete(number, () -> {
+            if (store != null) {
+                store.whenClosed(() -> host.stores().delete(number));
+            }
+            host.herald().dispatch(listener -> listener.groupLeft(name, number));
+        });
     }
 
     /**
@@ -229,8 +243,31 @@ final class GroupReconciler {
                 host.storage().delete(number, () -> {});
             }
         }
+        deleteOrphanedStores();
         isCurrent = true;
         host.catalog().groups().stream().filter(GroupEntry::ending).forEach(entry -> follow(entry.id()));
         follow();
+    }
+
+    /** A store is deleted after its part of the journal, so that a restart never opens a half-deleted store. */
+    private void deleteOrphanedStores() {
+        Set<Integer> live = liveStores();
+        for (int number : host.stores().foundAtStart()) {
+            if (!live.contains(number) && !leftBeforeCurrent.contains(number)) {
+                host.storage().delete(number, () -> host.stores().delete(number));
+            }
+        }
+    }
+
+    /** {@return the store numbers of the groups that the local catalog places on this host} Thread-safe. */
+    Set<Integer> liveStores() {
+        Set<Integer> live = new TreeSet<>();
+        for (GroupEntry entry : host.catalog().groups()) {
+            Placement own = entry.on(host.self());
+            if (own != null && !entry.ending()) {
+                live.add(own.number());
+            }
+        }
+        return live;
     }
 }

@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.host.monitor.GroupWarnings;
+import dev.multipaxos.runtime.host.workers.StoreCleaner;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.journal.SharedWrites;
 import dev.multipaxos.runtime.loop.ListenerQueue;
@@ -78,7 +79,7 @@ record HostAssembly(
     }
 
     private GroupEnvironment.Parts forGroupEnvironment() {
-        return new GroupEnvironment.Parts(time, writes, catalogRuntime, callbacks);
+        return new GroupEnvironment.Parts(time, writes, catalogRuntime, callbacks, workerPools.queries());
     }
 
     private HostedGroup.Parts forHostedGroup() {
@@ -112,7 +113,8 @@ record HostAssembly(
                 warnings,
                 self(),
                 forHostedGroup(),
-                forHostedType());
+                forHostedType(),
+                new StoreCleaner(settings.types(), catalogNode().identity().storageId(), workerPools.largeSnapshots()));
     }
 
     CatalogDriver.Parts forCatalogDriver() {

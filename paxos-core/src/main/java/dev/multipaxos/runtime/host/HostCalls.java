@@ -156,6 +156,16 @@ public final class HostCalls {
                         wanted.seed())));
     }
 
+    /** Implements {@link dev.multipaxos.PaxosHost#liveStores}. The list is read between two changes of the catalog. */
+    public CompletableFuture<Set<Integer>> liveStores() {
+        return admitAndRun(() -> host.catalogNode()
+                .read(
+                        Freshness.of(Consistency.LINEARIZABLE),
+                        at -> loop.groupReconciler().liveStores(),
+                        host.timing().callDeadline())
+                .exceptionallyCompose(this::explained));
+    }
+
     /** Implements {@link dev.multipaxos.PaxosHost#remove}. */
     public CompletableFuture<Integer> remove(String name, boolean force) {
         return admitAndRun(() -> ask(() -> new CatalogCommand.Remove(name, force))

@@ -469,6 +469,7 @@ final class HostLoop implements Job, HostMonitor.Source {
             parts.warnings().close();
             parts.writes().finish();
             parts.workerPools().all().forEach(WorkerPool::finish);
+            parts.workerPools().queries().finish();
         }
         parts.callbacks().execute(() -> {
             if (cause != null) {

@@ -208,6 +208,7 @@ public final class HostRuntime {
 
     private void run() {
         parts.callbacks().begin(threads.forCallbacks("callbacks"));
+        parts.workerPools().queries().begin(threads.forCallbacks("query"));
         parts.herald().begin(threads.forCallbacks("listener"));
         List<Thread> all = new ArrayList<>();
         all.add(new NodeThread("paxos-" + parts.self() + "-loop", loop, loop::stop));
@@ -295,6 +296,7 @@ public final class HostRuntime {
     private synchronized void release() {
         if (!released) {
             released = true;
+            parts.workerPools().drain();
             parts.settings().storage().close();
             LOG.info("host {} is closed", parts.self());
         }

@@ -1,11 +1,13 @@
 package dev.multipaxos.runtime.host;
 
+import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.HostListener;
 import dev.multipaxos.Limits;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.group.GroupAssembly;
@@ -25,6 +27,7 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.catalog.CatalogCommand;
@@ -79,6 +82,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final TickScheduler.Place place = new TickScheduler.Place(this);
     private final GroupView view;
+    private final @Nullable StoreLifecycle storeLifecycle;
     private volatile GroupEntry entry;
     private volatile @Nullable Open<S, C, R> open;
     private volatile @Nullable RunningGroup running;
@@ -92,6 +96,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         this.type = type;
         this.entry = entry;
         this.own = own;
+        this.storeLifecycle = type.type().isStored() ? new StoreLifecycle() : null;
         Limits limits = host.limits();
         this.room = new GroupBudget(
                 host.requestBudget(),
@@ -185,10 +190,17 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     @Override
     public WorkerPool snapshotCrew() {
         GroupStorage now = storage;
-        boolean isLarge = now != null && now.snapshots().fileBytes() > 0;
+        Open<S, C, R> member = open;
+        boolean isLarge = (now != null && now.snapshots().fileBytes() > 0)
+                || (member != null && member.machine() instanceof CheckpointStateMachine);
         return isLarge
                 ? host.workerPools().largeSnapshots()
                 : host.workerPools().smallSnapshots();
+    }
+
+    @Override
+    public @Nullable StoreLifecycle storeLifecycle() {
+        return storeLifecycle;
     }
 
     @Override
@@ -246,6 +258,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                 .task(this, () -> {
                     if (!isStopped) {
                         S machine = type.make(entry.name(), own.number());
+                        if (storeLifecycle != null) {
+                            storeLifecycle.manage(machine);
+                        }
 
                         Open<S, C, R> made = new Open<>(
                                 machine,
@@ -255,7 +270,13 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                                         machine,
                                         part,
                                         config -> new GroupEnvironment(
-                                                loop, host.environment(), type, config, room, this::onWritten)));
+                                                loop,
+                                                host.environment(),
+                                                type,
+                                                config,
+                                                room,
+                                                this::onWritten,
+                                                storeLifecycle)));
                         part.opened(this);
                         host.mailbox().add(ignored -> run(made, part));
                     }
@@ -301,7 +322,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
      * Handles a failure by stopping this group. The other groups keep running, unless the process is out of memory. If
      * the cause is that this member was removed from the group, the group stops without reporting a failure.
      */
-    void fail(Throwable cause) {
+    void fail(Throwable thrown) {
+        Throwable cause = StoreFailedException.unwrap(thrown);
         if (cause instanceof OutOfMemoryError error) {
             throw error;
         } else if (isStopped) {
@@ -345,6 +367,12 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
             view.stopped();
         }
         room.close();
+        if (storeLifecycle != null) {
+            host.workerPools()
+                    .largeSnapshots()
+                    .task(this, storeLifecycle::close)
+                    .scheduleNow();
+        }
     }
 
     // ---- turns

@@ -15,6 +15,8 @@ import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.store.QueryThreads;
+import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.time.Duration;
@@ -32,6 +34,8 @@ final class NodeEnvironment implements Environment {
     private final Function<Duration, CompletableFuture<?>> keyRotation;
     private final RequestBudget requestBudget;
     private final Meters meters;
+    private final QueryThreads queryThreads = new QueryThreads();
+    private final StoreLifecycle storeLifecycle = new StoreLifecycle();
     private final ListenerDispatcher listener;
 
     // These fields are set once, before the node's threads start.
@@ -92,6 +96,16 @@ final class NodeEnvironment implements Environment {
             return JournalJob.OnLoop.ALWAYS;
         }
         return settings.storage().takesTwoThreads() ? JournalJob.OnLoop.WHEN_CALM : JournalJob.OnLoop.NEVER;
+    }
+
+    @Override
+    public QueryThreads queryThreads() {
+        return queryThreads;
+    }
+
+    @Override
+    public StoreLifecycle storeLifecycle() {
+        return storeLifecycle;
     }
 
     @Override

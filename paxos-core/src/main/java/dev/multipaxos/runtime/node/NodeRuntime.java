@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.node;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StopSafety;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.calls.CommandCheck;
@@ -77,7 +78,13 @@ public final class NodeRuntime<C, R> {
         this.settings = settings;
         this.time = wiring.time();
         this.environment = new NodeEnvironment(settings, wiring, this::finishKeyRotation);
-        this.group = GroupStart.open(settings, start, environment, wiring, progress);
+        environment.storeLifecycle().manage(settings.stateMachine());
+        try {
+            this.group = GroupStart.open(settings, start, environment, wiring, progress);
+        } catch (Throwable failure) {
+            environment.storeLifecycle().close();
+            throw failure;
+        }
         this.assembly = group.assembly();
         this.loop = new NodeLoop(settings, group, environment.meters(), time, this::onLoopEnded);
         this.threads = new NodeThreads(
@@ -118,6 +125,7 @@ public final class NodeRuntime<C, R> {
     /** Creates and starts the threads. This is the last step of starting a node. */
     public void run() {
         callbacks.begin(threads.forCallbacks("callbacks"));
+        environment.queryThreads().begin(threads.forCallbacks("query"));
         listenerDispatcher.begin(threads.forCallbacks("listener"));
         threads.run(threads(settings.transport().host(), this::fail));
     }
@@ -187,7 +195,8 @@ public final class NodeRuntime<C, R> {
      * Stops the node because of a failure. Only the first failure is recorded. Called by the thread that failed, which
      * then ends.
      */
-    private void fail(Throwable cause) {
+    private void fail(Throwable thrown) {
+        Throwable cause = StoreFailedException.unwrap(thrown);
         if (group.beginStop(cause)) {
             if (cause
                     instanceof
@@ -219,6 +228,7 @@ public final class NodeRuntime<C, R> {
         } catch (RuntimeException e) {
             LOG.error("node {}: the transport could not be closed", settings.node(), e);
         } finally {
+            environment.queryThreads().finish();
             assembly.finishJobs(); // close() waits for the jobs to end
         }
         callbacks.execute(
@@ -284,6 +294,7 @@ public final class NodeRuntime<C, R> {
     private synchronized void release() {
         if (!released) {
             released = true;
+            environment.storeLifecycle().close();
             settings.storage().close();
             LOG.info("node {} is closed", settings.node());
         }
@@ -298,6 +309,8 @@ public final class NodeRuntime<C, R> {
             more = journal().step();
         }
         assembly.transfers().ended();
+        assembly.snapshotJob().ended();
+        environment.storeLifecycle().close();
         settings.storage().close();
     }
 

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.node;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.runtime.group.GroupStart;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.JoinConfig;
@@ -71,7 +72,8 @@ public final class NodeStart {
         } catch (Exception e) {
             throw new PaxosException.StartFailed(
                     (settings.node() == 0 ? "the node" : "node " + settings.node()) + " cannot start: "
-                            + Objects.requireNonNullElse(e.getMessage(), e.toString()),
+                            + Objects.requireNonNullElse(
+                                    StoreFailedException.unwrap(e).getMessage(), e.toString()),
                     e);
         } finally {
             if (!runs) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.snapshot;
 
+import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.spi.SnapshotStore;
 
 /**
@@ -27,5 +28,10 @@ public interface HostedSnapshots extends SnapshotStore {
         } else {
             then.run();
         }
+    }
+
+    /** {@return whether a store belongs to a hosted group} */
+    static boolean isHosted(SnapshotStore store) {
+        return (store instanceof CheckpointStore checkpoints ? checkpoints.files() : store) instanceof HostedSnapshots;
     }
 }

@@ -2,10 +2,12 @@ package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.checkpoint.IncomingCheckpoint;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot that is being received in sequential chunks. Several chunks are requested ahead. Chunks that arrive out of
@@ -23,6 +25,7 @@ final class IncomingSnapshot {
     private final SnapshotStore.Id id;
     private final ControlMessage.SnapshotId name;
     private final SnapshotStore.Writer writer;
+    private final @Nullable IncomingCheckpoint checkpoint; // the writer, if it skips the files that this node has
     private final TransferContext host;
     private final CRC32C checksum = new CRC32C();
     private int from;
@@ -49,6 +52,7 @@ final class IncomingSnapshot {
         this.id = id;
         this.name = TransferJob.named(id);
         this.writer = writer;
+        this.checkpoint = writer instanceof IncomingCheckpoint files ? files : null;
         this.from = from;
         this.partBytes = partBytesMax;
         this.host = host;
@@ -73,7 +77,18 @@ final class IncomingSnapshot {
 
     /** {@return whether the received bytes match the snapshot's checksum} */
     boolean hasValidChecksum() {
+        if (checkpoint != null) {
+            return checkpoint.isIntact();
+        }
         return (int) checksum.getValue() == id.checksum();
+    }
+
+    boolean hasLocalWork() {
+        return checkpoint != null && checkpoint.hasLocalWork();
+    }
+
+    private long wantedUpTo() {
+        return checkpoint == null ? id.bytes() : checkpoint.wantedUpTo();
     }
 
     /** {@return when the last requested chunk arrived} */
@@ -90,8 +105,8 @@ final class IncomingSnapshot {
 
     /** Requests as many chunks as the window allows. */
     void ask(long nowNanos) {
-        while (asked < id.bytes() && asked - writer.position() < (long) ahead * partBytes) {
-            int length = (int) Math.min(partBytes, id.bytes() - asked);
+        while (asked < wantedUpTo() && asked - writer.position() < (long) ahead * partBytes) {
+            int length = (int) Math.min(partBytes, wantedUpTo() - asked);
             host.sendMessage(from, new ControlMessage.SnapshotRequest(name, asked, length));
             asked += length;
             askedNanos = nowNanos;
@@ -104,9 +119,17 @@ final class IncomingSnapshot {
         ask(nowNanos);
     }
 
-    /** Retries if no chunk has arrived within the retry interval. */
+    /** Continues to compare local files, or retries if no chunk has arrived within the retry interval. */
     void onTime(long nowNanos) {
-        if (nowNanos >= retryDueNanos()) {
+        if (checkpoint != null && checkpoint.hasLocalWork()) {
+            checkpoint.readLocal();
+            progressNanos = nowNanos;
+            if (nowNanos - askedNanos >= RETRY_NANOS_MIN) {
+                askedNanos = nowNanos;
+                keepAlive();
+            }
+            askAgain(nowNanos);
+        } else if (nowNanos >= retryDueNanos()) {
             retryNanos = Math.min(2 * retryNanos, RETRY_NANOS_MAX);
             askAgain(nowNanos);
         }
@@ -114,7 +137,7 @@ final class IncomingSnapshot {
 
     /** {@return when the next retry by {@link #onTime} is due} */
     long retryDueNanos() {
-        return Math.max(askedNanos, progressNanos) + retryNanos;
+        return hasLocalWork() ? progressNanos : Math.max(askedNanos, progressNanos) + retryNanos;
     }
 
     /**
@@ -128,12 +151,15 @@ final class IncomingSnapshot {
         if (sender != from || !part.id().equals(name) || part.offset() != writer.position() || bytes.length() == 0) {
             return false;
         }
+        long wanted = wantedUpTo();
         writer.write(bytes.array(), bytes.offset(), bytes.length());
         checksum.update(bytes.array(), bytes.offset(), bytes.length());
         progressNanos = nowNanos;
         retryNanos = RETRY_NANOS_MIN;
-        // The sender uses smaller chunks than requested, so the outstanding requests would leave gaps.
-        if (bytes.length() < partBytes && !isWhole()) {
+        if (wanted != wantedUpTo() || writer.position() != part.offset() + bytes.length()) {
+            asked = writer.position(); // The checkpoint continues with another file.
+        } else if (bytes.length() < partBytes && writer.position() < wanted) {
+            // The sender uses smaller chunks than requested, so the outstanding requests would leave gaps.
             partBytes = bytes.length();
             asked = writer.position();
         } else {

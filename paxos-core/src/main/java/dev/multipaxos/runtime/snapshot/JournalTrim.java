@@ -21,6 +21,7 @@ public final class JournalTrim {
     private final JournalQueue storage;
     private final LongUnaryOperator lowestNeeded;
     private final LongConsumer snapshotted;
+    private final LongConsumer discardBefore;
     private final JournalHold hold;
     private final long trimmedBefore; // Earlier runs trimmed the journal up to this slot.
 
@@ -31,6 +32,8 @@ public final class JournalTrim {
     private boolean isSpaceLow; // Whether disk space is low.
     private boolean hasRolled; // Whether old segments must be deleted even if they hold no slot.
     private long snapshotBytes; // The size of the last snapshot taken in this run.
+    private long trimmedUpTo; // The highest slot up to which a trim was requested.
+    private long discardedUpTo; // The snapshots up to this slot are deleted.
     private long releasedUpTo; // The last slot whose truncation was already reported in a warning.
 
     /**
@@ -43,6 +46,7 @@ public final class JournalTrim {
      * @param lowestNeeded returns the lowest slot that must stay in the journal for a member that is receiving a
      *     snapshot, ignoring slots below its argument; {@link Long#MAX_VALUE} if there is none
      * @param snapshotted notifies the protocol that durable state of this node covers the log up to a slot
+     * @param discardBefore deletes the snapshots that end before a slot
      */
     public JournalTrim(
             int self,
@@ -50,14 +54,17 @@ public final class JournalTrim {
             InitialSnapshotState initialSnapshotState,
             JournalQueue storage,
             LongUnaryOperator lowestNeeded,
-            LongConsumer snapshotted) {
+            LongConsumer snapshotted,
+            LongConsumer discardBefore) {
         this.self = self;
         this.retention = retention;
         this.storage = storage;
         this.lowestNeeded = lowestNeeded;
         this.snapshotted = snapshotted;
+        this.discardBefore = discardBefore;
         this.hold = new JournalHold(retention);
         this.trimmedBefore = initialSnapshotState.trimmedUpTo();
+        this.trimmedUpTo = trimmedBefore;
         this.damagedEnd = initialSnapshotState.isDamaged() ? storage.writer().position() : 0;
     }
 
@@ -76,6 +83,11 @@ public final class JournalTrim {
             due = false;
             trim();
         }
+    }
+
+    /** {@return whether the snapshot of a slot was deleted because it is obsolete} */
+    boolean isDiscarded(long slot) {
+        return slot <= discardedUpTo;
     }
 
     /** {@return the slot up to which a snapshot covers the log} */
@@ -97,6 +109,13 @@ public final class JournalTrim {
      * after {@code position}.
      */
     void stored(long slot, long position) {
+        // A snapshot is useless without the log after it. It is deleted one trim later, because the storage retains
+        // the end of the trimmed log, and because a member may be about to request the snapshot.
+        long obsolete = Math.min(slot, trimmedUpTo);
+        if (obsolete > 0) {
+            discardedUpTo = Math.max(discardedUpTo, obsolete - 1);
+            discardBefore.accept(obsolete);
+        }
         stored = slot;
         onCovered(slot, position);
     }
@@ -146,6 +165,7 @@ public final class JournalTrim {
         long held = isSpaceLow ? Long.MAX_VALUE : hold.lowest(storage.writer().position(), snapshotBytes);
         long upTo = Math.min(Math.max(snapshotSlot, stored), lowestNeeded.applyAsLong(held) - 1);
         if (upTo > 0 || (upTo == 0 && hasRolled)) {
+            trimmedUpTo = Math.max(trimmedUpTo, upTo);
             logRelease(lowestNeeded.applyAsLong(0), upTo);
             storage.trim(upTo, isSpaceLow ? 0 : retention.keepBytes(), damagedEnd);
         }

@@ -1,5 +1,8 @@
 package dev.multipaxos.runtime.snapshot;
 
+import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.runtime.checkpoint.CapturedCheckpoint;
+import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.execution.CapturedState;
 import dev.multipaxos.runtime.execution.SnapshotOutput;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
@@ -90,9 +93,22 @@ public final class SnapshotJob implements Job {
      */
     public void write(CapturedState state) {
         synchronized (lock) {
-            captured = state;
-            lock.notifyAll();
+            if (!finished) {
+                captured = state;
+                lock.notifyAll();
+                return;
+            }
         }
+        state.release();
+    }
+
+    /** {@return the slot of the newest snapshot that still exists} A checkpoint is deleted soon after its use. */
+    long availableSlot(long newestSlot) {
+        if (store instanceof CheckpointStore checkpoints) {
+            SnapshotStore.Id newest = checkpoints.renewNewest();
+            return newest == null ? 0 : newest.slot();
+        }
+        return newestSlot;
     }
 
     /**
@@ -163,8 +179,7 @@ public final class SnapshotJob implements Job {
     /** Stops the thread and abandons the snapshot that is being written. Any thread may call this. */
     public void finish() {
         synchronized (lock) {
-            finished = true;
-            captured = null;
+            finished = true; // A waiting state is released by this job's thread, because that runs application code.
             lock.notifyAll();
         }
     }
@@ -190,7 +205,16 @@ public final class SnapshotJob implements Job {
         return !finished;
     }
 
+    @Override
+    public void ended() {
+        finish();
+        writeNext();
+    }
+
     private boolean isVouchedFor(CapturedState state) {
+        if (state.application() instanceof CapturedCheckpoint && store instanceof CheckpointStore) {
+            return true; // A checkpoint is never restored after a restart.
+        }
         return !onTrial || state.slot() <= vouchedUpTo.getAsLong();
     }
 
@@ -223,9 +247,18 @@ public final class SnapshotJob implements Job {
             return;
         }
         try {
-            write(state, time.nanoTime());
+            if (finished) {
+                return;
+            } else if (store instanceof CheckpointStore checkpoints
+                    && state.application() instanceof CapturedCheckpoint checkpoint) {
+                publish(state, checkpoints, checkpoint);
+            } else {
+                write(state, time.nanoTime());
+            }
         } catch (IOException e) {
             failed(state, e);
+        } finally {
+            state.release();
         }
     }
 
@@ -250,10 +283,7 @@ public final class SnapshotJob implements Job {
         int group = founding.group();
         try (SnapshotStore.Writer writer =
                 isTried ? store.createOnTrial(group, state.slot()) : store.create(group, state.slot())) {
-            SnapshotOutput out = new SnapshotOutput(writer, () -> {
-                writes.incrementAndGet(); // The stream calls this before each write to the store.
-                return finished;
-            });
+            SnapshotOutput out = new SnapshotOutput(writer, this::countProgress);
             long now = time.currentTimeMillis();
             try {
                 state.writeTo(out, founding, now);
@@ -264,20 +294,53 @@ public final class SnapshotJob implements Job {
                 return;
             }
             out.finish();
-            SnapshotStore.Id id = writer.commit();
-            LOG.info(
-                    "node {} took a snapshot of slot {}: {} sessions, {} bytes, in {} ms",
-                    node,
-                    id.slot(),
-                    state.sessions().sessions().size(),
-                    id.bytes(),
-                    (time.nanoTime() - begunNanos) / 1_000_000);
-            meters.wrote(measured, id.slot(), id.bytes());
-            HostedSnapshots.whenDurableIn(store, () -> mailbox.add(new Taken(id, now, isTried)));
+            taken(state, new Taken(writer.commit(), now, isTried), measured, begunNanos);
         }
     }
 
+    private void publish(CapturedState state, CheckpointStore checkpoints, CapturedCheckpoint checkpoint)
+            throws IOException {
+        Meters.Begun measured = meters.snapshot();
+        long begunNanos = time.nanoTime();
+        long now = time.currentTimeMillis();
+        SnapshotStore.Id id;
+        try {
+            id = checkpoints.publish(
+                    founding.group(),
+                    state.slot(),
+                    checkpoint,
+                    out -> state.writeLibraryState(out, founding, now),
+                    this::countProgress);
+        } catch (RuntimeException e) {
+            failed(state, e);
+            return;
+        }
+        taken(state, new Taken(id, now, false), measured, begunNanos);
+    }
+
+    /** Counts one step of a snapshot, and returns whether the snapshot is abandoned. */
+    private boolean countProgress() {
+        writes.incrementAndGet();
+        return finished;
+    }
+
+    private void taken(CapturedState state, Taken taken, Meters.@Nullable Begun measured, long begunNanos) {
+        SnapshotStore.Id id = taken.id();
+        LOG.info(
+                "node {} took a snapshot of slot {}: {} sessions, {} bytes, in {} ms",
+                node,
+                id.slot(),
+                state.sessions().sessions().size(),
+                id.bytes(),
+                (time.nanoTime() - begunNanos) / 1_000_000);
+        meters.wrote(measured, id.slot(), id.bytes());
+        HostedSnapshots.whenDurableIn(store, () -> mailbox.add(taken));
+    }
+
     private void failed(CapturedState state, Exception why) {
+        if (StoreFailedException.unwrap(why) instanceof StoreFailedException failure) {
+            throw failure;
+        }
         if (!finished) {
             LOG.warn(
                     "node {} could not take a snapshot of slot {}{}; it continues, and keeps its log until"

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.retry.Backoff;
+import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -21,9 +22,10 @@ import org.slf4j.Logger;
  * their snapshots in response to the protocol's catch-up requests, and these requests continue during the transfer. One
  * snapshot is fetched at a time, from one member (the provider). If the provider stalls, the transfer resumes from
  * another member that has the same snapshot. Received bytes are kept while this process runs, so a broken connection or
- * a restarted provider loses no progress. A restarted receiver starts from scratch.
+ * a restarted provider loses no progress. A restarted receiver keeps only the files of a checkpoint.
  *
- * <p>Any failure here, including a full disk, fails only the current attempt. The node continues and retries later.
+ * <p>A failure, including a full disk, fails only the current attempt, and the node retries later. The exception is a
+ * checkpoint that cannot be written: its disk is that of the state machine's store, so the member stops.
  *
  * <p>Owned by the thread of {@link TransferJob}.
  */
@@ -117,7 +119,7 @@ final class SnapshotReceiver {
             return;
         }
         offers.put(from, new Offered(id, nowNanos));
-        boolean isOfHost = store instanceof HostedSnapshots || group == BootstrapConfig.CATALOG;
+        boolean isOfHost = HostedSnapshots.isHosted(store) || group == BootstrapConfig.CATALOG;
         boolean isCheap = isOfHost && id.bytes() <= HostedSnapshots.SMALL_BYTES_MAX;
         if (incoming == null && nowNanos >= notBeforeNanos && (isCheap || nowNanos - executedNanos >= STALLED_NANOS)) {
             beginBest(nowNanos);
@@ -187,7 +189,10 @@ final class SnapshotReceiver {
     private void begin(int from, SnapshotStore.Id id, long nowNanos) {
         SnapshotStore.Writer writer;
         try {
-            writer = store.createOnTrial(group, id.slot()); // The snapshot is unverified until it has been restored.
+            // The snapshot is unverified until it has been restored.
+            writer = store instanceof CheckpointStore checkpoints
+                    ? checkpoints.receive(id)
+                    : store.createOnTrial(group, id.slot());
         } catch (StorageException e) {
             retreat(id.slot(), e, nowNanos);
             return;
@@ -383,6 +388,11 @@ final class SnapshotReceiver {
             return Long.MAX_VALUE;
         }
         return installing ? keptAliveNanos + KEEP_ALIVE_NANOS : now.retryDueNanos();
+    }
+
+    /** {@return whether the transfer can continue without a message} */
+    boolean hasLocalWork() {
+        return incoming != null && incoming.hasLocalWork();
     }
 
     /** {@return the transfer in progress, if any} */

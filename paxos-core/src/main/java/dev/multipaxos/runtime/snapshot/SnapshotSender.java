@@ -141,7 +141,7 @@ final class SnapshotSender {
             }
             if (id != null && id.slot() >= fromSlot) {
                 offer(to, id);
-            } else if (store instanceof HostedSnapshots) {
+            } else if (HostedSnapshots.isHosted(store)) {
                 host.takeSnapshot(false);
             }
         } catch (StorageException e) {

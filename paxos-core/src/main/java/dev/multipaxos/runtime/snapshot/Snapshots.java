@@ -313,7 +313,7 @@ public final class Snapshots {
             apply.askStored(); // The state machine's own store covers the log, just as a snapshot does.
             return;
         }
-        apply.capture(job::write, repair.isRunning() ? -1 : view.slot());
+        apply.capture(job::write, repair.isRunning() ? -1 : availableSlot());
     }
 
     private void succeeded() {
@@ -423,6 +423,11 @@ public final class Snapshots {
         asked.forEach(call -> call.fail(stopReason.exception(false)));
         served.clear();
         asked.clear();
+    }
+
+    /** {@return the slot of the newest snapshot, or 0 if that snapshot has been deleted} */
+    public long availableSlot() {
+        return trim.isDiscarded(view.slot()) ? 0 : job.availableSlot(view.slot());
     }
 
     /** {@return the snapshot status} Any thread may call this. */

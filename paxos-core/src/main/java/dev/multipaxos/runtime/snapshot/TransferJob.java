@@ -2,15 +2,18 @@ package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.loop.GroupConfig;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -20,6 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Transfers snapshots between this node's disk and other members, in both directions and in the background. Messages
@@ -64,6 +69,8 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
+    private static final Logger LOG = NodeLog.of(TransferJob.class);
+
     private static final int QUEUE_MAX = 64;
     /** An operator receives larger chunks than a member, because each chunk needs its own connection. */
     private static final int COPY_BYTES_MAX = 2 << 20;
@@ -73,6 +80,9 @@ public final class TransferJob implements Job, LogReader.Transfers {
     private final JournalWriter storage;
     private final Mailbox<? extends SnapshotEvents> mailbox;
     private final TimeSource time;
+    private final SnapshotStore store;
+    private final @Nullable CheckpointStore checkpoints;
+    private final LongSupplier covered;
     private final SnapshotSender sender;
     private final SnapshotReceiver receiver;
     private final SnapshotRetry retry;
@@ -92,6 +102,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
     public TransferJob(
             NodeIdentity identity,
             GroupConfig<?, ?> settings,
+            SnapshotStore store,
             JournalWriter storage,
             int partBytesMax,
             LongSupplier covered,
@@ -106,9 +117,13 @@ public final class TransferJob implements Job, LogReader.Transfers {
         int group = identity.group();
         long rate = settings.retention().transferBytesPerSecond();
         long now = time.nanoTime();
-        SnapshotStore store = settings.storage().snapshots();
+        this.store = store;
+        this.checkpoints = store instanceof CheckpointStore own ? own : null;
+        this.covered = covered;
         TransferContext host = new Host();
-        Throttle throttle = store instanceof HostedSnapshots hosted ? hosted.throttle() : new Throttle(rate, now);
+        Throttle throttle = settings.storage().snapshots() instanceof HostedSnapshots hosted
+                ? hosted.throttle()
+                : new Throttle(rate, now);
         sender = new SnapshotSender(node, group, store, throttle, rate, partBytesMax, host);
         copies = new SnapshotExporter(
                 group,
@@ -117,6 +132,9 @@ public final class TransferJob implements Job, LogReader.Transfers {
                 Math.min(COPY_BYTES_MAX, settings.limits().frameBytes() / 2));
         receiver = new SnapshotReceiver(node, group, store, partBytesMax, covered, host, now);
         retry = new SnapshotRetry(node, group, store, covered, host, now);
+        if (checkpoints != null) {
+            checkpoints.wakeBy(() -> add(ignored -> {}));
+        }
     }
 
     private final class Host implements TransferContext {
@@ -199,13 +217,34 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     /** Reports that the state machine was restored from a snapshot. */
     public void installed(long slot) {
-        add(now -> receiver.installed(slot));
+        add(now -> {
+            receiver.installed(slot);
+            onInstallEnd(slot);
+        });
+    }
+
+    private void onInstallEnd(long slot) {
+        if (checkpoints != null) {
+            checkpoints.onInstallEnd(slot);
+        }
+    }
+
+    /** Deletes the snapshots that end before a slot, because they are obsolete. */
+    public void discardBefore(long slot) {
+        add(now -> {
+            try {
+                store.discardBefore(identity.group(), slot);
+            } catch (StorageException e) {
+                LOG.warn("node {} could not delete its obsolete snapshots: {}", identity.node(), e.getMessage());
+            }
+        });
     }
 
     /** Reports that the state machine was not restored from a snapshot. */
     public void notInstalled(SnapshotStore.Id id) {
         add(now -> {
             receiver.notInstalled(id, now);
+            onInstallEnd(id.slot());
             retry.begin(now);
         });
     }
@@ -252,7 +291,9 @@ public final class TransferJob implements Job, LogReader.Transfers {
      * @param from receivers that need a lower slot are ignored
      */
     public long lowestNeeded(long from) {
-        return sender.lowestNeeded(from);
+        // Hashing a large checkpoint takes long enough for a trim to be due before the first request arrives.
+        long afterCheckpoint = checkpoints == null ? Long.MAX_VALUE : checkpoints.neededSlot();
+        return Math.min(sender.lowestNeeded(from), afterCheckpoint >= from ? afterCheckpoint : Long.MAX_VALUE);
     }
 
     /** {@return the transfers in progress} Any thread may call this. */
@@ -286,12 +327,21 @@ public final class TransferJob implements Job, LogReader.Transfers {
         sender.close();
         receiver.close();
         copies.close();
+        if (checkpoints != null) {
+            checkpoints.close();
+        }
+    }
+
+    /** {@return whether a transfer can continue without a message or a timer} */
+    public boolean hasLocalWork() {
+        return receiver.hasLocalWork();
     }
 
     /** {@return when the next timer is due; {@link Long#MAX_VALUE} if there is none} */
     public long dueNanos() {
         long transfers = Math.min(sender.dueNanos(time.nanoTime()), receiver.dueNanos());
-        return Math.min(transfers, Math.min(retry.dueNanos(), copies.dueNanos()));
+        long cleanup = Math.min(copies.dueNanos(), checkpoints == null ? Long.MAX_VALUE : checkpoints.dueNanos());
+        return Math.min(transfers, Math.min(retry.dueNanos(), cleanup));
     }
 
     /** {@return whether a task is queued or a timer is due} */
@@ -314,6 +364,9 @@ public final class TransferJob implements Job, LogReader.Transfers {
         receiver.step(now);
         retry.step(now);
         copies.step(now);
+        if (checkpoints != null) {
+            checkpoints.step(covered.getAsLong());
+        }
         List<SnapshotTransfer> all = new ArrayList<>(receiver.view());
         all.addAll(sender.view());
         view = List.copyOf(all);

@@ -127,6 +127,19 @@ public sealed interface ClientMessage {
         public QueryResult(long id, Status status, Bytes payload) {
             this(id, status, payload, 0);
         }
+
+        /**
+         * {@return a notice that a query is still running} The notice has the negated id, so clients of earlier
+         * versions ignore it like a late response.
+         */
+        public static QueryResult stillRunning(long query) {
+            return new QueryResult(-query, Status.UNKNOWN, Bytes.EMPTY);
+        }
+
+        /** {@return the id of the query that this response or notice refers to} */
+        public long query() {
+            return Math.abs(id);
+        }
     }
 
     /**

@@ -132,8 +132,8 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         job = new SnapshotJob(1, HeapSnapshots.FOUNDING, store, mailbox, TimeSource.SYSTEM, meters);
         JournalWriter writer = new JournalWriter(storage(), 1, journalMetadata, new Mailbox<JournalEvents>(100));
         journal = JournalHost.onThread(writer, () -> {});
-        JournalTrim trim =
-                new JournalTrim(1, retention, initialSnapshotState, journal, this::lowestNeeded, covered::add);
+        JournalTrim trim = new JournalTrim(
+                1, retention, initialSnapshotState, journal, this::lowestNeeded, covered::add, slot -> {});
         snapshots = new Snapshots(
                 1, retention, initialSnapshotState, apply, job, writer, trim, event -> event.accept(listener));
     }

@@ -14,6 +14,7 @@ import dev.multipaxos.sql.store.Readers;
 import dev.multipaxos.sql.store.WalFile;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -225,14 +226,31 @@ final class SlotStore implements AutoCloseable {
     Snapshot snapshot() {
         checkSynced(); // The journal is truncated up to a snapshot.
         Readers.Reader reader = new Readers.Opening().by(readers);
-        return out -> {
+        return new OpenSnapshot(reader);
+    }
+
+    /** A read transaction that waits to be written. Closing it avoids a copy of the database that is not needed. */
+    private final class OpenSnapshot implements Snapshot, AutoCloseable {
+        private final Readers.Reader reader;
+
+        OpenSnapshot(Readers.Reader reader) {
+            this.reader = reader;
+        }
+
+        @Override
+        public void writeTo(OutputStream out) throws IOException {
             try (reader) {
                 Snapshots.write(reader, files, out);
             } catch (SQLException e) {
                 throw new IOException("the database cannot be read: " + Connections.says(e), e);
             }
             checkSynced();
-        };
+        }
+
+        @Override
+        public void close() throws SQLException {
+            reader.close();
+        }
     }
 
     /** Replaces the database with a snapshot. */

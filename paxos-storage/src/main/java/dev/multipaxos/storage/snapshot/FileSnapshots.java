@@ -62,7 +62,7 @@ public final class FileSnapshots implements SnapshotStore {
         private long unreadChunk; // The number of the unreadable chunk, or NO_CHUNK.
         private boolean proven; // Whether the file was written or read completely since startup.
         private int readers;
-        private boolean unwanted; // Whether the snapshot's group was removed, or a copy has replaced the snapshot.
+        private boolean unwanted; // Whether the snapshot is obsolete, or a copy has replaced it.
 
         Stored(SnapshotName name) {
             this.name = name;
@@ -565,6 +565,18 @@ public final class FileSnapshots implements SnapshotStore {
     public synchronized void remove(int group) throws StorageException {
         checkOpen();
         newestFirst(group, Kind.values()).forEach(stored -> stored.unwanted = true);
+        removeOld(group);
+    }
+
+    @Override
+    public synchronized void discardBefore(int group, long slot) throws StorageException {
+        checkOpen();
+        for (Stored stored : newestFirst(group, Kind.values())) {
+            if (stored.name.slot() < slot) {
+                identify(stored); // This detects a file of another cluster or a later version, which must stay.
+                stored.unwanted |= stored.problem == null || stored.problem.code() == Code.DAMAGED;
+            }
+        }
         removeOld(group);
     }
 

@@ -236,7 +236,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     private void forgetTrial() {
         if (trial != null) {
-            workload.leave(trial.copy());
+            trial.abandon();
             trial = null;
         }
     }

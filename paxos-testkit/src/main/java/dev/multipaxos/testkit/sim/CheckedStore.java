@@ -2,10 +2,12 @@ package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.DurableStateMachine.Entry;
+import dev.multipaxos.ManagedStateMachine;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,7 @@ final class CheckedStore {
     // On average once in this many slots, the store's state is saved. A power loss can roll the store back to a saved
     // state.
     private static final int REMEMBERED = 16;
+    private static final int FLUSH_MINUTES = 1;
 
     private final GuardedWorkload<?, ?> workload;
     private final DurableStateMachine<?, ?> machine;
@@ -85,6 +88,22 @@ final class CheckedStore {
         long slot = workload.guard(() -> "store: `durableSlot` of " + describeOwner.get(), machine::durableSlot);
         check(store.facts().recordDurable(slot));
         return slot;
+    }
+
+    /** Flushes a managed store, and waits for the flush so that the simulation does not depend on its duration. */
+    void flush() {
+        if (machine instanceof ManagedStateMachine<?, ?> managed) {
+            workload.guard(() -> "store: `requestFlush` of " + describeOwner.get(), () -> {
+                managed.requestFlush().get(FLUSH_MINUTES, TimeUnit.MINUTES);
+                return true;
+            });
+            long executed = store.facts().executed();
+            check(
+                    durableSlot() >= executed
+                            ? null
+                            : "`requestFlush` has completed after slot " + executed + ", but `durableSlot` returned "
+                                    + machine.durableSlot());
+        }
     }
 
     /** Replaces the whole content of the store with a snapshot. */

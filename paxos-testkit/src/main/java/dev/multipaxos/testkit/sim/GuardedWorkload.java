@@ -8,6 +8,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachine.Context;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.store.Resources;
 import dev.multipaxos.testkit.history.Specification;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -268,7 +269,11 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     Bytes write(Snapshot snapshot, Supplier<String> owner) {
         return guard(() -> "snapshot: writing it: " + owner.get(), () -> {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
-            snapshot.writeTo(out);
+            try {
+                snapshot.writeTo(out);
+            } finally {
+                Resources.closeSnapshot(snapshot);
+            }
             return Bytes.wrap(out.toByteArray());
         });
     }

@@ -134,11 +134,12 @@ final class HostedMachine extends GroupMachine implements SimulatedStore.Owner, 
         Snapshot captured = machine.snapshot();
         ObservedMachine.State state = new ObservedMachine.State(slot, hash);
         int paddingBytes = owner.snapshotPaddingBytes(count);
-        return target -> {
-            new DataOutputStream(target).writeInt(group);
-            state.write(target, paddingBytes);
-            captured.writeTo(target);
-        };
+        return new PrefixedSnapshot(
+                target -> {
+                    new DataOutputStream(target).writeInt(group);
+                    state.write(target, paddingBytes);
+                },
+                captured);
     }
 
     @Override

@@ -42,6 +42,7 @@ final class LeakCheckExclusions {
             PaxosNode$Builder *
             runtime.calls.Batcher slotsInFlightMax
             runtime.node.NodeThreads applications jobs
+            runtime.store.StoreLifecycle users
             transport.netty.client.Callbacks createdThreads
             transport.netty.io.EventLoops started
             transport.netty.io.FrameDecoder bodyBytesMax

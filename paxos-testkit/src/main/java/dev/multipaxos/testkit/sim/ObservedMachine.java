@@ -215,10 +215,7 @@ final class ObservedMachine implements SimulatedStore.Owner, StateMachineWrapper
     public Snapshot snapshot() {
         Snapshot captured = machine.snapshot();
         State state = new State(slot, hash);
-        return target -> {
-            state.write(target, paddingBytes);
-            captured.writeTo(target);
-        };
+        return new PrefixedSnapshot(target -> state.write(target, paddingBytes), captured);
     }
 
     @Override

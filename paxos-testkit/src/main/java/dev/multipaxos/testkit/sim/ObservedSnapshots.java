@@ -106,6 +106,12 @@ final class ObservedSnapshots implements SnapshotStore {
     }
 
     @Override
+    public void discardBefore(int group, long slot) throws StorageException {
+        facts.snapshots().discardsBefore(slot);
+        store.discardBefore(group, slot);
+    }
+
+    @Override
     public boolean hasDismissed(int group) {
         return store.hasDismissed(group);
     }

@@ -1,16 +1,14 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.files.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.IdentityHashMap;
-import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,27 +57,10 @@ final class Places {
     Path copy(Path from) {
         Path copy = empty();
         try {
-            for (Path each : all(from)) {
-                Path target = copy.resolve(from.relativize(each));
-                Files.createDirectories(target.getParent());
-                if (Files.isDirectory(each)) {
-                    Files.createDirectories(target);
-                } else {
-                    Files.copy(each, target);
-                }
-            }
+            DirectoryCopy.copy(from, copy);
             return copy;
         } catch (IOException e) {
             throw new UncheckedIOException("the files of a simulated state machine cannot be copied: " + e, e);
-        }
-    }
-
-    /** {@return all paths below a directory, with children before their parents} */
-    private static List<Path> all(Path directory) throws IOException {
-        try (Stream<Path> found = Files.walk(directory)) {
-            return found.filter(each -> !each.equals(directory))
-                    .sorted(Comparator.reverseOrder())
-                    .toList();
         }
     }
 
@@ -89,11 +70,8 @@ final class Places {
             return;
         }
         try {
-            for (Path each : all(directory)) {
-                Files.deleteIfExists(each);
-            }
-            Files.deleteIfExists(directory);
-        } catch (IOException | UncheckedIOException e) { // a file may still be open
+            Directories.delete(directory);
+        } catch (IOException e) { // a file may still be open
             LOG.warn("cannot delete the directory of a simulated state machine: {}", e.toString());
         }
     }

@@ -66,6 +66,7 @@ record SimulatedStore(Owner machine, CheckedStore store, LongConsumer onDurable,
 
     @Override
     public long durableSlot() {
+        store.flush(); // The node asks for this slot exactly when it would flush a managed store.
         long slot = store.durableSlot();
         onDurable.accept(slot);
         return slot;

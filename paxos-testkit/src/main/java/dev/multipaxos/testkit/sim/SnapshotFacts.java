@@ -47,6 +47,15 @@ final class SnapshotFacts {
         checkWritten(id);
     }
 
+    /** Checks that the state machine's own store covers the snapshots that are about to be deleted. */
+    void discardsBefore(long slot) {
+        check(
+                slot <= storedUpTo,
+                () -> "snapshots: node " + node + " deletes its snapshots before slot " + slot
+                        + ", which its store does not cover; snapshot on disk: " + this);
+        upTo = upTo < slot ? 0 : upTo;
+    }
+
     private void checkWritten(SnapshotStore.Id id) {
         check(
                 written.containsKey(id),

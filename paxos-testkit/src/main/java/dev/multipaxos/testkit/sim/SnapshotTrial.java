@@ -4,6 +4,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachine.Context;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.store.Resources;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -262,5 +263,11 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         happened.stream()
                 .filter(each -> each.at().slot() > held)
                 .forEach(each -> checkSameBehavior(stored, each, again));
+    }
+
+    /** Ends the test without a result. */
+    void abandon() {
+        Resources.closeSnapshot(late);
+        workload.leave(restored);
     }
 }

@@ -49,7 +49,7 @@ final class StoreFacts {
         return durable;
     }
 
-    private long executed() {
+    long executed() {
         return changes.isEmpty() ? durable : changes.lastKey();
     }
 

@@ -314,4 +314,22 @@ class ClientRetryTest {
             assertThat(client.loop.pendingTasks()).isLessThanOrEqualTo(timers + 2L * sockets); // Pings are in flight.
         }
     }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_query_that_is_still_running_is_not_sent_again(Kind kind) {
+        for (Guarantee guarantee : Guarantee.values()) {
+            try (SteppedClient client = new SteppedClient(kind)) {
+                client.execute("opens the session");
+                client.cluster.queryMillis = 8_000;
+
+                ClientCall<Object> read = client.read(guarantee, NO_DEADLINE);
+
+                client.loop.runUntil(read::isDone, ofSeconds(9));
+                assertThat(client.cluster.times(Query.class))
+                        .as("%s", guarantee)
+                        .hasSize(1);
+            }
+        }
+    }
 }

@@ -81,6 +81,9 @@ public final class ModelCluster {
 
     int keepAlives;
 
+    /** How long a query runs on a view. */
+    int queryMillis;
+
     ModelCluster(MemoryNetwork network, boolean hosted) {
         this.network = network;
         this.hosted = hosted;
@@ -276,6 +279,17 @@ public final class ModelCluster {
             } else if (isolated.contains(member)) {
                 network.loop.schedule(
                         () -> reply(new ClientMessage.NotLeader(query.id(), 0, Map.of())), 5, TimeUnit.SECONDS);
+            } else if (queryMillis > 0) {
+                for (int millis = 100; millis < queryMillis; millis += 100) {
+                    network.loop.schedule(
+                            () -> reply(ClientMessage.QueryResult.stillRunning(query.id())),
+                            millis,
+                            TimeUnit.MILLISECONDS);
+                }
+                network.loop.schedule(
+                        () -> reply(new ClientMessage.QueryResult(query.id(), Status.OK, Bytes.utf8(state), 1)),
+                        queryMillis,
+                        TimeUnit.MILLISECONDS);
             } else if (rejection != null) {
                 reply(new ClientMessage.QueryResult(query.id(), rejection, Bytes.EMPTY));
             } else if (query.known() == Digest.of(Bytes.utf8(state))) {

@@ -23,8 +23,8 @@ final class LevelMutants {
                         "execution/Execution",
                         "VERSION_NOT_IN_SNAPSHOT",
                         "a snapshot does not record the agreed feature levels",
-                        "levels.now(),\n                members.changed()",
-                        "FeatureLevels.NONE,\n" + "                members.changed()"),
+                        "levels.now(), members.changed()",
+                        "FeatureLevels.NONE, members.changed()"),
                 runtime(
                         "execution/ClusterFeatureLevels",
                         "VERSION_OF_ITS_OWN",

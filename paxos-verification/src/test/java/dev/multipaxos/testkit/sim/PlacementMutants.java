@@ -116,7 +116,7 @@ final class PlacementMutants {
                                 "snapshot/SnapshotSender",
                                 "WITNESS_HOST_KEEPS_THE_LOG",
                                 "a witness host gets no snapshot of a durable state machine, and its journal grows without bound",
-                                "store instanceof HostedSnapshots",
+                                "HostedSnapshots.isHosted(store)",
                                 "false")
                         .foundBy(HOSTS + "a_witness_keeps_its_journal_short_and_leads_nothing"));
     }

@@ -56,6 +56,7 @@ final class Plants {
                     PlacementMutants.all(),
                     PermissionMutants.all(),
                     BackupMutants.all(),
+                    StoreMutants.all(),
                     RangeMutants.commits(),
                     RangeMutants.reads(),
                     RangeMutants.transfers(),

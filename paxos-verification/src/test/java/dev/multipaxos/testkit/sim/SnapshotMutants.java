@@ -18,9 +18,9 @@ final class SnapshotMutants {
                         "snapshot/Snapshots",
                         "TRIM_BEFORE_SNAPSHOT",
                         "the log is truncated before the snapshot is durable",
-                        "        apply.capture(job::write, repair.isRunning() ? -1 : view.slot());",
+                        "        apply.capture(job::write, repair.isRunning() ? -1 : availableSlot());",
                         "        trim.installed(apply.executedUpTo());\n        trim.trim();\n"
-                                + "        apply.capture(job::write, repair.isRunning() ? -1 : view.slot());"),
+                                + "        apply.capture(job::write, repair.isRunning() ? -1 : availableSlot());"),
                 runtime(
                         "session/Sessions",
                         "SESSIONS_NOT_IN_SNAPSHOT",
@@ -65,8 +65,8 @@ final class SnapshotMutants {
                                 "execution/SnapshotRestorer",
                                 "SNAPSHOT_NOT_VERIFIED",
                                 "the state machine restores a snapshot whose integrity has not been" + " verified",
-                                "            SnapshotStore.verify(reader);\n            SnapshotInput",
-                                "            SnapshotInput")
+                                "if (!isCheckpoint)",
+                                "if (false)")
                         .foundBy(
                                 "runtime.ApplierTest.a_corrupt_snapshot_is_not_restored_and_leaves_the_state_unchanged"),
                 storage(

@@ -25,6 +25,7 @@ public final class GroupSnapshots implements HostedSnapshots {
     private long smallBudgetBytes;
     private volatile long fileBytes; // The size of the newest snapshot file, or 0 if there is none.
     private boolean isGone;
+    private boolean hasDiscarded; // owned by the transfer thread
 
     GroupSnapshots(SharedJournal journal, GroupStorage part) {
         this.journal = journal;
@@ -95,6 +96,17 @@ public final class GroupSnapshots implements HostedSnapshots {
             forgetSmall(Long.MAX_VALUE);
         }
         files().remove(part.number());
+    }
+
+    @Override
+    public void discardBefore(int group, long slot) throws StorageException {
+        synchronized (this) {
+            forgetSmall(slot - 1);
+        }
+        if (fileBytes > 0 || !hasDiscarded) { // A group with its own store does not look for files when it starts.
+            hasDiscarded = true;
+            files().discardBefore(part.number(), slot);
+        }
     }
 
     @Override

@@ -7,6 +7,7 @@ import dev.multipaxos.HostStatus.AffectedGroups;
 import dev.multipaxos.HostStatus.ReplicaSet;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import java.time.Duration;
@@ -38,6 +39,9 @@ public final class GroupSurvey {
     private static final long CATCH_UP_SLOTS = 1_000;
     private static final int NAMES_MAX = 5;
     private static final int EXAMPLE_CHARS_MAX = 300;
+
+    /** The message of a failed store ends with the remedy, which must not be cut off. */
+    private static final int STORE_FAILURE_CHARS_MAX = 1_000;
 
     private record Ranked(long severity, String name, Supplier<String> description) {}
 
@@ -248,7 +252,11 @@ public final class GroupSurvey {
 
         String text = switch (reason) {
             // The outer exception quotes the command, which belongs only in the log.
-            case GROUPS_STOPPED -> PeerText.oneLine(String.valueOf(GroupWarnings.rootCause(status.failure())));
+            case GROUPS_STOPPED ->
+                PeerText.oneLine(String.valueOf(
+                        status.failure() instanceof StoreFailedException ofStore
+                                ? ofStore.getMessage()
+                                : GroupWarnings.rootCause(status.failure())));
             case GROUPS_LEADERLESS -> "no leader for " + amount + " s, hosts " + holders(group.entry());
             case GROUPS_HANGING ->
                 (status.state() == State.OPENING ? "not open after " : "the state machine has not returned for ")
@@ -259,6 +267,7 @@ public final class GroupSurvey {
             case MOVES_STUCK -> "moving to hosts " + status.hosts() + " for " + amount + " s";
             default -> "";
         };
-        return text.length() > EXAMPLE_CHARS_MAX ? text.substring(0, EXAMPLE_CHARS_MAX) + "…" : text;
+        int most = status.failure() instanceof StoreFailedException ? STORE_FAILURE_CHARS_MAX : EXAMPLE_CHARS_MAX;
+        return text.length() > most ? text.substring(0, most) + "…" : text;
     }
 }

@@ -102,7 +102,11 @@ public final class NodeWork {
             throw e;
         } finally {
             executingSinceNanos = 0;
+            scheduleSnapshot(); // Even after a failure, a captured snapshot must be released.
         }
+    }
+
+    private void scheduleSnapshot() {
         if (!isSnapshotQueued && node.snapshotJob().hasWork()) {
 
             isSnapshotQueued = true;
@@ -130,6 +134,9 @@ public final class NodeWork {
             return;
         }
         node.transfers().work();
+        if (node.transfers().hasLocalWork()) {
+            transfer.scheduleNow();
+        }
         long due = node.transfers().dueNanos();
         boolean isSooner = due < transferDueNanos;
         transferDueNanos = due;

@@ -1,6 +1,8 @@
 package dev.multipaxos.runtime.host.workers;
 
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.store.StoreLifecycle;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node that runs on a host's shared threads. The node belongs either to an application's group or to the catalog, the
@@ -16,4 +18,9 @@ public interface PooledGroup extends NodeLog.GroupLogContext {
 
     /** {@return the thread pool that writes the node's next snapshot} */
     WorkerPool snapshotCrew();
+
+    /** {@return the life cycle that closes the group's state machine; null if the group has no store} */
+    default @Nullable StoreLifecycle storeLifecycle() {
+        return null;
+    }
 }

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.host.workers;
 
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.store.StoreLifecycle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,16 +20,20 @@ public final class WorkerPool implements Job {
     public final class Task {
         private final PooledGroup group;
         private final Work work;
+        private final @Nullable StoreLifecycle store; // A queued or running task keeps the store open.
+        private boolean holdsStore; // handed between threads through runRequests and the queue
         private final AtomicInteger runRequests = new AtomicInteger(); // Positive while the task is queued or running.
 
         private Task(PooledGroup group, Work work) {
             this.group = group;
             this.work = work;
+            this.store = group.storeLifecycle();
         }
 
         /** Schedules the task to run after the next {@link WorkerPool#push}. Only the loop may call this. */
         public void scheduleAfterPush() {
             if (runRequests.getAndIncrement() == 0) {
+                holdsStore = store != null && store.enter();
                 scheduled.add(this);
             }
         }
@@ -36,6 +41,7 @@ public final class WorkerPool implements Job {
         /** Schedules the task immediately. */
         public void scheduleNow() {
             if (runRequests.getAndIncrement() == 0) {
+                holdsStore = store != null && store.enter();
                 add(this);
             }
         }
@@ -52,8 +58,11 @@ public final class WorkerPool implements Job {
                 // If the interrupt flag stayed set, this thread's next file I/O would close the file channel.
                 Thread.interrupted();
             }
+            boolean held = holdsStore;
             if (runRequests.addAndGet(-served) > 0) {
                 add(this);
+            } else if (held && store != null) {
+                store.leave();
             }
         }
     }
@@ -107,6 +116,20 @@ public final class WorkerPool implements Job {
     public synchronized void finish() {
         finished = true;
         notifyAll();
+    }
+
+    /** Drops the queued tasks of a finished pool, so that they no longer keep stores open. */
+    void discardTasks() {
+        List<Task> dropped;
+        synchronized (this) {
+            dropped = List.copyOf(queue);
+            queue.clear();
+        }
+        for (Task task : dropped) {
+            if (task.holdsStore && task.store != null) {
+                task.store.leave();
+            }
+        }
     }
 
     public synchronized boolean hasWork() {

@@ -4,6 +4,7 @@ import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.execution.ApplicationCode;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.loop.NodeThread;
+import dev.multipaxos.runtime.store.QueryThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -19,7 +20,8 @@ import java.util.function.Consumer;
  * @param transfer sends and fetches snapshots
  * @param smallSnapshots writes the snapshots that are small enough to be stored in the journal instead of a file; this
  *     separate pool keeps them from waiting for a large snapshot
- * @param largeSnapshots writes the other snapshots
+ * @param largeSnapshots writes the other snapshots, and closes and deletes stores
+ * @param queries run queries on views
  */
 public record WorkerPools(
         WorkerPool apply,
@@ -28,7 +30,8 @@ public record WorkerPools(
         WorkerPool catchUp,
         WorkerPool transfer,
         WorkerPool smallSnapshots,
-        WorkerPool largeSnapshots) {
+        WorkerPool largeSnapshots,
+        QueryThreads queries) {
 
     public static final int APPLY_THREADS =
             Math.max(2, Math.min(16, Runtime.getRuntime().availableProcessors()));
@@ -52,7 +55,8 @@ public record WorkerPools(
                 new WorkerPool("catchup", false),
                 new WorkerPool("transfer", false),
                 new WorkerPool("snapshot", true),
-                new WorkerPool("snapshot-large", true));
+                new WorkerPool("snapshot-large", true),
+                new QueryThreads());
     }
 
     public List<WorkerPool> all() {
@@ -66,6 +70,17 @@ public record WorkerPools(
         check.push();
         catchUp.push();
         transfer.push();
+    }
+
+    /** Runs the tasks with which stopped groups release their resources. Called after the threads have ended. */
+    public void drain() {
+        push();
+        List.of(apply, check, catchUp).forEach(WorkerPool::discardTasks);
+        for (WorkerPool pool : List.of(transfer, smallSnapshots, largeSnapshots)) {
+            while (pool.hasWork()) {
+                pool.work();
+            }
+        }
     }
 
     /** {@return the threads, not started} */

@@ -150,6 +150,11 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         sentNanos = nowNanos;
     }
 
+    /** Restarts the timeout of the current attempt, because the member is still working on it. */
+    void markRunning(long nowNanos) {
+        sentNanos = nowNanos;
+    }
+
     /** Records that the last submission was refused and will never take effect. */
     void refused() {
         inFlight = false;

@@ -36,8 +36,8 @@ public final class GroupClient {
         this.locator = locator;
         this.connector = connector;
         this.commands = new CommandCalls(locator.leader(), connector.frames());
-        this.queries = new QueryCalls(locator.leader(), connector.frames());
-        this.nearestReads = new QueryCalls(locator.nearest(), connector.frames());
+        this.queries = new QueryCalls(locator.leader(), connector);
+        this.nearestReads = new QueryCalls(locator.nearest(), connector);
         this.membershipCalls = locator.membershipCalls();
         restartWait();
     }

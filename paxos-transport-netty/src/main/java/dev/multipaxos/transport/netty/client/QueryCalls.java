@@ -27,14 +27,16 @@ public final class QueryCalls {
 
     private final Route link;
     private final SubmitFrames frames;
+    private final Connector connector;
     private final ArrayDeque<ClientCall<?>> waiting =
             new ArrayDeque<>(1); // A client may have thousands of idle groups.
     /** The queries in flight, by the id of the frame that carried them. */
     private final LongObjectHashMap<ClientCall<?>> inFlight = new LongObjectHashMap<>(2);
 
-    QueryCalls(Route link, SubmitFrames frames) {
+    QueryCalls(Route link, Connector connector) {
         this.link = link;
-        this.frames = frames;
+        this.frames = connector.frames();
+        this.connector = connector;
     }
 
     public boolean isEmpty() {
@@ -120,6 +122,10 @@ public final class QueryCalls {
     public void onResult(ClientMessage.QueryResult result) {
         ClientCall<?> query = inFlight.remove(result.id());
         if (query == null) {
+            ClientCall<?> running = inFlight.get(result.query());
+            if (running != null) {
+                running.markRunning(connector.nanoTime());
+            }
             return;
         }
         switch (result.status()) {

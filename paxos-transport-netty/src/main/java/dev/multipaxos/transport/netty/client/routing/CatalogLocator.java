@@ -239,7 +239,7 @@ final class CatalogLocator implements Locator, Route {
         } else if (!(message instanceof ClientMessage.QueryResult result)
                 // Responses from the nearest host must not mask an unresponsive leader.
                 || (!nearest.onResult(from, result)
-                        && (from == host || calls.queries().inFlight(result.id()) != null))) {
+                        && (from == host || calls.queries().inFlight(result.query()) != null))) {
             calls.onResponse(message);
         }
     }

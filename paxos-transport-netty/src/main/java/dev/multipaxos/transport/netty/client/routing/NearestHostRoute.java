@@ -165,7 +165,7 @@ final class NearestHostRoute implements Route {
         if (from == host) {
             awaitsResponse = false;
         }
-        ClientCall<?> read = reads().inFlight(result.id());
+        ClientCall<?> read = reads().inFlight(result.query());
         if (read == null) {
             return false;
         }

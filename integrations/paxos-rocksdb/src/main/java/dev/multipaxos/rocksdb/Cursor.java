@@ -1,0 +1,132 @@
+package dev.multipaxos.rocksdb;
+
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Spliterator;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.AbstractNativeReference;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+
+/** The native iterator of one scan. Guarded by the lock of its reader. */
+final class Cursor implements Spliterator<KeyValue> {
+    private final RocksReader reader;
+    private final boolean isReversed;
+    private final ArrayDeque<AbstractNativeReference> natives = new ArrayDeque<>(4); // empty once closed
+    private final RocksIterator iterator;
+    private byte @Nullable [] lastKey;
+    private long version;
+    private boolean isExhausted;
+
+    Cursor(RocksReader reader, ColumnFamilyHandle family, KeyRange range) {
+        this.reader = reader;
+        this.isReversed = range.isReversed();
+        byte[] from = range.from();
+        byte[] before = range.before();
+        // With a prefix extractor and without total order, the rows would depend on each member's compactions.
+        ReadOptions options = own(new ReadOptions()).setTotalOrderSeek(true);
+        if (from != null) {
+            options.setIterateLowerBound(own(new Slice(from)));
+        }
+        if (before != null) {
+            options.setIterateUpperBound(own(new Slice(before)));
+        }
+        this.iterator = own(reader.iterator(family, options));
+    }
+
+    private <T extends AbstractNativeReference> T own(T object) {
+        natives.push(object);
+        return object;
+    }
+
+    @Override
+    public boolean tryAdvance(Consumer<? super KeyValue> action) {
+        KeyValue row;
+        synchronized (reader) {
+            row = isExhausted ? null : next();
+        }
+        if (row != null) {
+            action.accept(row);
+        }
+        return row != null;
+    }
+
+    private @Nullable KeyValue next() {
+        if (natives.isEmpty()) {
+            throw new IllegalStateException("this scan is closed: collect its rows before its query or command ends");
+        }
+        move();
+        if (iterator.isValid()) {
+            lastKey = iterator.key();
+            return new KeyValue(lastKey.clone(), iterator.value());
+        }
+        try {
+            iterator.status(); // Without this check, corruption would look like the end of the range.
+        } catch (RocksDBException e) {
+            throw reader.database.failed(e);
+        } finally {
+            close();
+        }
+        isExhausted = true;
+        return null;
+    }
+
+    private void move() {
+        if (lastKey != null && version == reader.version()) {
+            step();
+        } else if (lastKey != null) {
+            seekPast(lastKey); // A write has made the iterator's position unreliable.
+        } else if (isReversed) {
+            iterator.seekToLast();
+        } else {
+            iterator.seekToFirst();
+        }
+        version = reader.version();
+    }
+
+    private void seekPast(byte[] key) {
+        if (isReversed) {
+            iterator.seekForPrev(key);
+        } else {
+            iterator.seek(key);
+        }
+        if (iterator.isValid() && Arrays.equals(iterator.key(), key)) {
+            step();
+        }
+    }
+
+    private void step() {
+        if (isReversed) {
+            iterator.prev();
+        } else {
+            iterator.next();
+        }
+    }
+
+    void close() {
+        synchronized (reader) {
+            natives.forEach(AbstractNativeReference::close);
+            natives.clear();
+            reader.forget(this);
+        }
+    }
+
+    @Override
+    public @Nullable Spliterator<KeyValue> trySplit() {
+        return null;
+    }
+
+    @Override
+    public long estimateSize() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public int characteristics() {
+        return ORDERED | NONNULL;
+    }
+}

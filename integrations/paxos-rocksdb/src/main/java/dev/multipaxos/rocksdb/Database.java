@@ -1,0 +1,203 @@
+package dev.multipaxos.rocksdb;
+
+import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.files.Directories;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.Checkpoint;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.DBOptions;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Status;
+import org.rocksdb.WriteBatchWithIndex;
+import org.rocksdb.WriteOptions;
+
+/** An open RocksDB database with its native options and handles. The owner must not close it while it is in use. */
+final class Database implements AutoCloseable {
+    /** The column family of the {@link EntryLog}. */
+    static final String LIBRARY_FAMILY = "__multipaxos";
+
+    enum Mode {
+        CREATE,
+        EXISTING,
+        READ_ONLY
+    }
+
+    private final RocksStore store;
+    private final Path path;
+    private final DatabaseOptions options;
+    private final RocksDB db;
+    private final List<ColumnFamilyHandle> handles = new ArrayList<>();
+    private final Map<String, ColumnFamilyHandle> families = new TreeMap<>(); // without the library's family
+    private final ColumnFamilyHandle library;
+    private volatile @Nullable StoreFailedException failure;
+
+    private Database(RocksStore store, Path path, Mode mode, DatabaseOptions options) throws RocksDBException {
+        this.store = store;
+        this.path = path;
+        this.options = options;
+        List<Bytes> names = familyNames();
+        List<ColumnFamilyDescriptor> descriptors = names.stream()
+                .map(name -> new ColumnFamilyDescriptor(name.toArray(), options.family(name.toUtf8())))
+                .toList();
+        DBOptions general = options.general().setCreateIfMissing(mode == Mode.CREATE);
+        this.db = mode == Mode.READ_ONLY
+                ? RocksDB.openReadOnly(general, path.toString(), descriptors, handles)
+                : RocksDB.open(general, path.toString(), descriptors, handles);
+        for (int i = 0; i < names.size(); i++) {
+            families.put(names.get(i).toUtf8(), handles.get(i));
+        }
+        this.library = Objects.requireNonNull(families.remove(LIBRARY_FAMILY));
+    }
+
+    static Database open(RocksStore store, Path path, Mode mode) {
+        DatabaseOptions options = new DatabaseOptions(store);
+        try {
+            return new Database(store, path, mode, options);
+        } catch (RocksDBException e) {
+            options.close();
+            throw StoreErrors.failure(store, e);
+        } catch (RuntimeException | Error e) {
+            options.close();
+            throw e;
+        }
+    }
+
+    /** RocksDB must open all existing families, including those of an import or of a later application version. */
+    private List<Bytes> familyNames() throws RocksDBException {
+        Set<Bytes> names =
+                new LinkedHashSet<>(List.of(Bytes.utf8(RocksReader.DEFAULT_FAMILY), Bytes.utf8(LIBRARY_FAMILY)));
+        store.families().forEach(name -> names.add(Bytes.utf8(name)));
+        if (StoreDirectory.isDatabase(path)) {
+            try (Options plain = new Options()) {
+                RocksDB.listColumnFamilies(plain, path.toString()).forEach(name -> names.add(Bytes.wrap(name)));
+            }
+        }
+        return List.copyOf(names);
+    }
+
+    Path path() {
+        return path;
+    }
+
+    RocksDB db() {
+        return db;
+    }
+
+    WriteOptions writeOptions() {
+        return options.withoutLog();
+    }
+
+    ColumnFamilyHandle libraryFamily() {
+        return library;
+    }
+
+    Set<String> families() {
+        return families.keySet();
+    }
+
+    /** An undeclared family is refused even if it exists, because it may not exist on the other members. */
+    ColumnFamilyHandle family(String name) {
+        if (!store.families().contains(name)) {
+            throw new IllegalArgumentException("the column family \"" + name + "\" is not one of " + store.families()
+                    + ": declare it with RocksStore.withFamilies");
+        }
+        return Objects.requireNonNull(families.get(name));
+    }
+
+    Set<String> declaredFamilies() {
+        return store.families();
+    }
+
+    /** RocksDB's Java API has no getter for this option, so a merge is resolved in a batch that is never written. */
+    boolean hasMergeOperator(String name) {
+        byte[] probe = {};
+        try (WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
+                ReadOptions read = new ReadOptions()) {
+            ColumnFamilyHandle family = Objects.requireNonNull(families.get(name));
+            batch.delete(family, probe);
+            batch.merge(family, probe, new byte[Long.BYTES]);
+            batch.getFromBatchAndDB(db, family, read, probe);
+            return true;
+        } catch (RocksDBException e) {
+            return StoreErrors.code(e) != Status.Code.InvalidArgument;
+        }
+    }
+
+    /** Makes all writes durable. The flush is atomic across the column families. */
+    void flush() {
+        checkHealthy();
+        try (FlushOptions wait = new FlushOptions().setWaitForFlush(true)) {
+            db.flush(wait, handles);
+        } catch (RocksDBException e) {
+            throw failed(e);
+        }
+    }
+
+    void checkpoint(Path target) {
+        checkHealthy();
+        try (Checkpoint checkpoint = Checkpoint.create(db)) {
+            checkpoint.createCheckpoint(target.toString());
+        } catch (RocksDBException e) {
+            throw failed(e);
+        }
+    }
+
+    /** Reads all data and checks its checksums. */
+    void verify() throws IOException {
+        try (ReadOptions read = new ReadOptions().setFillCache(false).setTotalOrderSeek(true)) {
+            db.verifyChecksum();
+            if (Directories.list(path).stream().noneMatch(StoreDirectory::isBlob)) {
+                return;
+            }
+            for (ColumnFamilyHandle family : handles) { // verifyChecksum skips blob files, but an iterator reads them.
+                try (RocksIterator all = db.newIterator(family, read)) {
+                    all.seekToFirst();
+                    while (all.isValid()) {
+                        all.next();
+                    }
+                    all.status();
+                }
+            }
+        } catch (RocksDBException e) {
+            throw failed(e);
+        }
+    }
+
+    /** Records a failure. All later commands fail with it, even if the application has swallowed it. */
+    StoreFailedException failed(RocksDBException cause) {
+        StoreFailedException found = StoreErrors.failure(store, cause);
+        failure = found;
+        return found;
+    }
+
+    void checkHealthy() {
+        StoreFailedException found = failure;
+        if (found != null) {
+            throw new StoreFailedException(String.valueOf(found.getMessage()), found.getCause());
+        }
+    }
+
+    /** Closes the database. RocksDB flushes it first; if that fails, the journal still has the slots. */
+    @Override
+    public void close() {
+        handles.forEach(ColumnFamilyHandle::close);
+        db.close();
+        options.close();
+    }
+}

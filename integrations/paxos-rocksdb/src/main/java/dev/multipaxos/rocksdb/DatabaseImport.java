@@ -1,0 +1,189 @@
+package dev.multipaxos.rocksdb;
+
+import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.files.Directories;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WALRecoveryMode;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Makes an existing RocksDB database the first database of a store. The source is only linked or read. */
+final class DatabaseImport {
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseImport.class);
+    private static final Pattern FAMILY_SECTION = Pattern.compile("\\[CFOptions \"(.*)\"]");
+    private static final String WRITE_AHEAD_LOG = "[0-9]+\\.log";
+
+    private final RocksStore store;
+    private final Path source;
+    private final Path staged;
+    private final Map<String, String> mergeOperators = new TreeMap<>(); // by family
+    private Path logDirectory;
+
+    private DatabaseImport(RocksStore store, Path source, Path staged) {
+        this.store = store;
+        this.source = source;
+        this.staged = staged;
+        this.logDirectory = source;
+    }
+
+    /** Imports the store's source, unless it has none or has already imported it. */
+    static void runIfDue(RocksStore store, StoreDirectory directory) throws IOException {
+        Path source = store.source();
+        Path marker = directory.root().resolve("IMPORTED");
+        if (StoreDirectory.isDatabase(directory.root())) {
+            throw new IOException(
+                    directory.root()
+                            + " is a plain RocksDB database, which was not changed. To replicate its data, use RocksStore.at(anotherDirectory).importFrom(thisDirectory)");
+        } else if (source == null) {
+            return;
+        } else if (!directory.databases().isEmpty()) {
+            if (!Files.exists(marker)) {
+                throw new IOException(
+                        source + " cannot be imported, because " + store
+                                + " already has a database. Remove importFrom, or bootstrap a new cluster in empty directories");
+            }
+            return;
+        }
+        Path staged = directory.root().resolve("importing");
+        try {
+            new DatabaseImport(store, locate(source), staged).stage();
+            Files.write(marker, new byte[0]);
+            Directories.sync(directory.root());
+            directory.promote(staged);
+        } finally {
+            Directories.delete(staged);
+        }
+        LOG.info("{} has imported {}, and no longer needs that directory", store, source);
+    }
+
+    private static Path locate(Path source) throws IOException {
+        List<Path> ofStore = Files.isDirectory(source) ? new StoreDirectory(source).databases() : List.of();
+        Path found = StoreDirectory.isDatabase(source) || ofStore.isEmpty() ? source : ofStore.get(ofStore.size() - 1);
+        if (!StoreDirectory.isDatabase(found)) {
+            throw new IOException(
+                    source
+                            + " cannot be imported, because it has no file CURRENT. Pass importFrom the directory of a RocksDB database");
+        }
+        return found;
+    }
+
+    private void stage() throws IOException {
+        Directories.delete(staged);
+        Directories.create(staged);
+        checkClosed();
+        readOptions();
+        for (Path file : Directories.list(source)) {
+            if (StoreDirectory.isImmutable(file)) {
+                Directories.linkOrCopy(file, staged.resolve(name(file)));
+            } else if (name(file).matches("CURRENT|MANIFEST-[0-9]+")) {
+                copy(file);
+            }
+        }
+        for (Path file : Directories.list(logDirectory)) {
+            if (name(file).matches(WRITE_AHEAD_LOG)) {
+                copy(file);
+            }
+        }
+        Directories.syncTree(staged);
+        // By default, RocksDB silently drops all writes after a corrupt record of its write-ahead log.
+        RocksStore strict =
+                store.withOptions(options -> options.setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords));
+        try (Database database = Database.open(strict, staged, Database.Mode.EXISTING)) {
+            checkFamilies(database);
+            database.verify();
+            EntryLog.replace(database, 0, List.of());
+        } catch (StoreFailedException e) {
+            throw refusal(
+                    "RocksDB reports: "
+                            + Objects.requireNonNullElse(e.getCause(), e).getMessage()
+                            + ". Check that its own program can open it, and that withFamilyOptions sets the same comparators and merge operators");
+        }
+    }
+
+    private void copy(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) { // The copy must be writable even if the source is not.
+            Files.copy(in, staged.resolve(name(file)));
+        }
+    }
+
+    private static String name(Path file) {
+        return String.valueOf(file.getFileName());
+    }
+
+    /** RocksDB takes its lock before it reports that the database exists, so this attempt only tests the lock. */
+    private void checkClosed() throws IOException {
+        if (!Files.exists(source.resolve("LOCK"))) {
+            return;
+        }
+        RocksDB.loadLibrary();
+        Path logs = staged.resolve("probe");
+        try (Options probe = new Options().setErrorIfExists(true).setDbLogDir(logs.toString())) {
+            RocksDB.open(probe, source.toString()).close();
+        } catch (RocksDBException e) {
+            if (StoreErrors.isLocked(e)) {
+                throw refusal("it is open in another program, or in this one. Close it first");
+            }
+        }
+        Directories.delete(logs);
+    }
+
+    /** Reads the two settings without which an import would lose data. */
+    private void readOptions() throws IOException {
+        Optional<Path> newest = Directories.list(source).stream()
+                .filter(file -> name(file).matches("OPTIONS-[0-9]{1,18}"))
+                .max(Comparator.comparingLong(file -> Long.parseLong(name(file).substring("OPTIONS-".length()))));
+        String text = newest.isEmpty() ? "" : new String(Files.readAllBytes(newest.get()), StandardCharsets.UTF_8);
+        String family = "";
+        for (String line :
+                text.lines().map(raw -> raw.strip().replaceAll("\\\\(.)", "$1")).toList()) {
+            Matcher section = FAMILY_SECTION.matcher(line);
+            String value = line.substring(line.indexOf('=') + 1);
+            if (section.matches()) {
+                family = section.group(1);
+            } else if (line.startsWith("merge_operator=") && !value.equals("nullptr")) {
+                mergeOperators.put(family, value);
+            } else if (line.startsWith("wal_dir=") && !value.isEmpty() && !hasLog(source)) {
+                logDirectory = Path.of(value);
+                if (!hasLog(logDirectory)) {
+                    throw refusal("its write-ahead log is missing from " + logDirectory + ". Copy its *.log files into "
+                            + source);
+                }
+            }
+        }
+    }
+
+    private static boolean hasLog(Path directory) throws IOException {
+        return Directories.list(directory).stream().anyMatch(file -> name(file).matches(WRITE_AHEAD_LOG));
+    }
+
+    private void checkFamilies(Database database) throws IOException {
+        for (String family : database.families()) {
+            if (!store.families().contains(family)) {
+                throw refusal(
+                        "it has the column families " + database.families() + ". Declare them all with withFamilies");
+            } else if (mergeOperators.containsKey(family) && !database.hasMergeOperator(family)) {
+                throw refusal("its column family \"" + family + "\" uses the merge operator "
+                        + mergeOperators.get(family) + ". Set that operator with withFamilyOptions");
+            }
+        }
+    }
+
+    private IOException refusal(String reason) {
+        return new IOException(source + " was not imported, and is unchanged: " + reason);
+    }
+}

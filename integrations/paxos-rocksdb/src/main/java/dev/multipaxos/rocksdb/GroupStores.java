@@ -1,0 +1,53 @@
+package dev.multipaxos.rocksdb;
+
+import dev.multipaxos.StoreFactory;
+import dev.multipaxos.files.Directories;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+
+/** The stores of a host's groups, each in a subdirectory {@code store-N}. */
+record GroupStores<S>(Path root, BiFunction<String, Path, S> machine) implements StoreFactory<S> {
+    private static final String STORE = "store-";
+
+    /** The prefix of an empty file whose name ends with the storage id of the host's data directory. */
+    private static final String OWNER = "owner-";
+
+    @Override
+    public S make(String group, int store) {
+        return machine.apply(group, root.resolve(STORE + store));
+    }
+
+    @Override
+    public Set<Integer> attach(long storageId) throws IOException {
+        Directories.create(root);
+        Path owner = root.resolve(OWNER + Long.toHexString(storageId));
+        Set<Integer> stores = new TreeSet<>();
+        boolean hasOwner = false;
+        for (Path entry : Directories.list(root)) {
+            String name = String.valueOf(entry.getFileName());
+            hasOwner |= name.startsWith(OWNER);
+            if (name.matches(STORE + "[1-9][0-9]{0,8}")) {
+                stores.add(Integer.parseInt(name.substring(STORE.length())));
+            }
+        }
+        if (!Files.exists(owner)) {
+            if (hasOwner || !stores.isEmpty()) {
+                throw new IOException(root + " belongs to another data directory: it has no file " + owner.getFileName()
+                        + ". Nothing was changed. Check both paths, and give each host its own. If the data directory was wiped or restored from a backup, move "
+                        + root + " away");
+            }
+            Files.createFile(owner);
+            Directories.sync(root);
+        }
+        return stores;
+    }
+
+    @Override
+    public void delete(int store) throws IOException {
+        Directories.delete(root.resolve(STORE + store));
+    }
+}

@@ -1,0 +1,67 @@
+package dev.multipaxos.rocksdb;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** A range of keys, and the direction in which it is scanned. Immutable. */
+public final class KeyRange {
+    private final byte @Nullable [] from;
+    private final byte @Nullable [] before;
+    private final boolean isReversed;
+
+    private KeyRange(byte @Nullable [] from, byte @Nullable [] before, boolean isReversed) {
+        this.from = from;
+        this.before = before;
+        this.isReversed = isReversed;
+    }
+
+    /** {@return all keys} */
+    public static KeyRange all() {
+        return between(null, null);
+    }
+
+    /**
+     * {@return the keys between two bounds, in the order of the column family's comparator}
+     *
+     * @param from the lower bound, inclusive; null for none
+     * @param before the upper bound, exclusive; null for none
+     */
+    public static KeyRange between(byte @Nullable [] from, byte @Nullable [] before) {
+        return new KeyRange(from == null ? null : from.clone(), before == null ? null : before.clone(), false);
+    }
+
+    /**
+     * {@return the keys that start with a prefix} This requires RocksDB's default, bytewise comparator.
+     *
+     * @param prefix the prefix
+     */
+    public static KeyRange prefix(byte[] prefix) {
+        int length = prefix.length;
+        while (length > 0 && prefix[length - 1] == (byte) 0xff) {
+            length--;
+        }
+        if (length == 0) {
+            return between(prefix, null);
+        }
+        byte[] end = Arrays.copyOf(prefix, length);
+        end[length - 1]++;
+        return between(prefix, end);
+    }
+
+    /** {@return the same keys in the opposite order} */
+    public KeyRange reversed() {
+        return new KeyRange(from, before, !isReversed);
+    }
+
+    byte @Nullable [] from() {
+        return from;
+    }
+
+    byte @Nullable [] before() {
+        return before;
+    }
+
+    boolean isReversed() {
+        return isReversed;
+    }
+}

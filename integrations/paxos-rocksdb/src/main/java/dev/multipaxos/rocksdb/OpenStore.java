@@ -1,0 +1,199 @@
+package dev.multipaxos.rocksdb;
+
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.files.Directories;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The database of a running replica, with its slot and its flushes. The apply thread writes. Views and flushes run on
+ * other threads, and keep the database open until they end.
+ */
+final class OpenStore {
+    private static final Logger LOG = LoggerFactory.getLogger(OpenStore.class);
+    private static final Executor FLUSHES = flushThreads();
+
+    private final Database database;
+    private final RocksMemory memory;
+    private final EntryLog entries;
+    private final RocksTransaction transaction;
+    private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger users = new AtomicInteger(1); // The state machine is a user until it lets go.
+    private final AtomicLong durableSlot = new AtomicLong();
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+    private volatile long slot;
+    private volatile boolean isRetired;
+
+    private OpenStore(Database database, RocksMemory memory) {
+        this.database = database;
+        this.memory = memory;
+        this.entries = new EntryLog(database);
+        this.slot = entries.load();
+        this.durableSlot.set(slot);
+        this.transaction = new RocksTransaction(database);
+    }
+
+    static OpenStore open(RocksStore store, Path path, boolean isNew) {
+        Database database = Database.open(store, path, isNew ? Database.Mode.CREATE : Database.Mode.EXISTING);
+        try {
+            return new OpenStore(database, store.memory());
+        } catch (RuntimeException | Error e) {
+            database.close();
+            throw e;
+        }
+    }
+
+    private static Executor flushThreads() {
+        ThreadPoolExecutor pool =
+                new ThreadPoolExecutor(4, 4, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), work -> {
+                    Thread thread = new Thread(work, "paxos-rocksdb-flush");
+                    thread.setDaemon(true);
+                    return thread;
+                });
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
+    long slot() {
+        return slot;
+    }
+
+    long durableSlot() {
+        return durableSlot.get();
+    }
+
+    List<DurableStateMachine.Entry> entries() {
+        return entries.all();
+    }
+
+    RocksReader state() {
+        return transaction;
+    }
+
+    RocksTransaction begin(long inSlot) {
+        if (inSlot <= slot) {
+            throw new IllegalStateException(
+                    "only apply, onTimer and sessionEnded may change the state; slot " + inSlot + " is already stored");
+        }
+        transaction.begin();
+        return transaction;
+    }
+
+    /** Writes the changes of a slot and the library's entries as one atomic batch. */
+    void commit(long executed, List<DurableStateMachine.Entry> changed) {
+        long bytes = transaction.commit(executed, entries.record(executed, changed));
+        entries.deleteSuperseded();
+        slot = executed;
+        memory.written(this, bytes);
+    }
+
+    CompletableFuture<?> flushLater() {
+        return CompletableFuture.runAsync(
+                () -> {
+                    if (acquire()) { // Otherwise the store has been closed or replaced, which has made its slots
+                        // durable.
+                        try {
+                            flush();
+                        } finally {
+                            release();
+                        }
+                    }
+                },
+                FLUSHES);
+    }
+
+    private void flush() {
+        memory.flushing(this);
+        long written = slot; // Read before the flush, which may or may not include later slots.
+        if (written > durableSlot.get()) {
+            database.flush();
+            durableSlot.accumulateAndGet(written, Math::max);
+        }
+    }
+
+    void checkpoint(Path target) {
+        flush();
+        database.checkpoint(target);
+    }
+
+    RocksView view() {
+        if (!acquire()) {
+            throw new IllegalStateException("the database in " + database.path() + " is closed");
+        }
+        RocksView view = new RocksView(database, ended -> {
+            views.remove(ended);
+            release();
+        });
+        views.add(view);
+        return view;
+    }
+
+    @Nullable
+    String property(String family, String name) {
+        if (!acquire()) {
+            return null;
+        }
+        try {
+            return database.db().getProperty(database.family(family), name);
+        } catch (RocksDBException unknown) {
+            return null;
+        } finally {
+            release();
+        }
+    }
+
+    private boolean acquire() {
+        return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+    }
+
+    private void release() {
+        if (users.decrementAndGet() > 0) {
+            return;
+        }
+        try {
+            memory.flushing(this);
+            transaction.dispose();
+            database.close();
+            if (isRetired) {
+                Directories.delete(database.path());
+            }
+        } catch (IOException e) {
+            LOG.warn("the replaced database {} could not be deleted; the next start tries again", database.path(), e);
+        } finally {
+            closed.complete(true);
+        }
+    }
+
+    /** Closes and deletes the database as soon as its views are closed, because a snapshot has replaced it. */
+    void retire() {
+        isRetired = true;
+        release();
+    }
+
+    boolean isClosed() {
+        return closed.isDone();
+    }
+
+    /** Closes the views that the application has left open, and then the database. Waits for a running flush. */
+    void close() {
+        views.forEach(RocksView::close);
+        if (!isRetired) {
+            release();
+        }
+        closed.join();
+    }
+}

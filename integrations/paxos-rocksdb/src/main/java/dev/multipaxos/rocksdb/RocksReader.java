@@ -1,0 +1,115 @@
+package dev.multipaxos.rocksdb;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+
+/**
+ * Reads the state, in a {@link RocksView} or a {@link RocksTransaction}. No native object escapes, so a reader
+ * or stream that is used too late throws an {@link IllegalStateException} and cannot crash the process. A column family
+ * that {@link RocksStore#withFamilies} has not declared causes an {@link IllegalArgumentException}.
+ */
+public abstract sealed class RocksReader permits RocksView, RocksTransaction {
+    /** The column family of the methods that name none. */
+    public static final String DEFAULT_FAMILY = "default";
+
+    final Database database;
+    private final Set<Cursor> cursors = new HashSet<>(); // guarded by this, like every native call
+    private boolean isDisposed;
+
+    RocksReader(Database database) {
+        this.database = database;
+    }
+
+    /**
+     * {@return the value of a key in the default family; null if there is none}
+     *
+     * @param key the key
+     */
+    public final byte @Nullable [] get(byte[] key) {
+        return get(DEFAULT_FAMILY, key);
+    }
+
+    /**
+     * {@return the value of a key; null if there is none}
+     *
+     * @param family the column family
+     * @param key the key
+     */
+    public final synchronized byte @Nullable [] get(String family, byte[] key) {
+        checkOpen();
+        try {
+            return read(database.family(family), Objects.requireNonNull(key, "key"));
+        } catch (RocksDBException e) {
+            throw database.failed(e);
+        }
+    }
+
+    /**
+     * {@return the rows of a range in the default family, as for {@link #scan(String, KeyRange)}}
+     *
+     * @param range the keys
+     */
+    public final Stream<KeyValue> scan(KeyRange range) {
+        return scan(DEFAULT_FAMILY, range);
+    }
+
+    /**
+     * Reads the rows of a range lazily and in order. A transaction may write during its scan; the scan then continues
+     * after the last key that it returned.
+     *
+     * @param family the column family
+     * @param range the keys
+     * @return the rows. The stream is closed automatically after its last row, and when the command or query ends
+     */
+    public final synchronized Stream<KeyValue> scan(String family, KeyRange range) {
+        checkOpen();
+        Cursor cursor = new Cursor(this, database.family(family), Objects.requireNonNull(range, "range"));
+        cursors.add(cursor);
+        return StreamSupport.stream(cursor, false).onClose(cursor::close);
+    }
+
+    abstract byte @Nullable [] read(ColumnFamilyHandle family, byte[] key) throws RocksDBException;
+
+    abstract RocksIterator iterator(ColumnFamilyHandle family, ReadOptions bounds);
+
+    /** {@return a number that changes with every write} */
+    abstract long version();
+
+    /** Frees the native objects of the subclass. */
+    abstract void free();
+
+    final void checkOpen() {
+        if (isDisposed) {
+            throw new IllegalStateException(
+                    "this view or transaction is closed: use it only during its query or command");
+        }
+        database.checkHealthy();
+    }
+
+    final void forget(Cursor cursor) {
+        cursors.remove(cursor);
+    }
+
+    final void closeCursors() {
+        if (!cursors.isEmpty()) {
+            List.copyOf(cursors).forEach(Cursor::close);
+        }
+    }
+
+    final synchronized void dispose() {
+        if (!isDisposed) {
+            isDisposed = true;
+            closeCursors();
+            free();
+        }
+    }
+}

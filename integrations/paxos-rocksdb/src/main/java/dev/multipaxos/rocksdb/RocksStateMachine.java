@@ -1,0 +1,218 @@
+package dev.multipaxos.rocksdb;
+
+import dev.multipaxos.CheckpointStateMachine;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.ViewStateMachine;
+import dev.multipaxos.files.Directories;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A state machine whose state is a RocksDB database. A subclass applies commands to a transaction and runs queries on a
+ * view. This class opens, flushes, transfers, compares and closes the database. RocksDB's write-ahead log is off: after
+ * a crash, the node replays its journal from the last flush.
+ *
+ * <p>If the disk is full or the database is corrupt, this member stops with a {@link StoreFailedException}, even if the
+ * subclass catches that exception.
+ *
+ * @param <C> the type of commands and client queries
+ * @param <R> the type of their results
+ */
+public abstract class RocksStateMachine<C, R>
+        implements CheckpointStateMachine<C, R>, ViewStateMachine<C, R, RocksView> {
+    private final RocksStore store;
+    private final StoreDirectory directory;
+    private final List<OpenStore> replaced = new ArrayList<>(); // databases that older views may still be reading
+    private volatile @Nullable OpenStore current; // null while the store is closed
+
+    /**
+     * Creates a state machine without touching the disk.
+     *
+     * @param store the location and settings of the database
+     */
+    protected RocksStateMachine(RocksStore store) {
+        this.store = Objects.requireNonNull(store, "store");
+        this.directory = new StoreDirectory(store.directory());
+    }
+
+    /**
+     * Applies a command, under the rules of {@link #apply(Context, Object)}.
+     *
+     * @param at the command's position in the log
+     * @param command the command
+     * @param transaction reads and changes the state; valid only during this call
+     * @return the result for the caller
+     */
+    protected abstract R apply(Context at, C command, RocksTransaction transaction);
+
+    @Override
+    public R query(Context at, C query, RocksView view) {
+        throw new UnsupportedOperationException(getClass().getName()
+                + " does not support client queries: it does not implement query(Context, C, RocksView)");
+    }
+
+    /**
+     * Called after the database was opened, and after a snapshot has replaced it. Rebuild any fields that are derived
+     * from the state here.
+     *
+     * @param state the new state
+     */
+    protected void loaded(RocksReader state) {}
+
+    /**
+     * Returns the transaction for {@link #onTimer} and {@link #sessionEnded}.
+     *
+     * @param at the context that the method received
+     * @return the transaction, which is valid only during that method
+     * @throws IllegalStateException if the context is that of a query
+     */
+    protected final RocksTransaction transaction(Context at) {
+        return current().begin(at.slot());
+    }
+
+    /** {@return the current state, for code on the apply thread such as {@link #nextTimer} and watches} */
+    public final RocksReader state() {
+        return current().state();
+    }
+
+    /**
+     * Returns a RocksDB property, for monitoring. Any thread may call this method. Properties differ between members,
+     * so {@code apply} must not depend on them.
+     *
+     * @param family the column family
+     * @param name the property, such as {@code rocksdb.total-sst-files-size}
+     * @return the value; null if the store is closed or RocksDB has no such property
+     */
+    public final @Nullable String property(String family, String name) {
+        OpenStore open = current;
+        return open == null ? null : open.property(family, name);
+    }
+
+    /** Hashes a sample of each column family. The slot selects the sample, so different calls cover different keys. */
+    @Override
+    public OptionalLong digest(Context at) {
+        return OptionalLong.of(SampledDigest.of(state(), at.slot()));
+    }
+
+    // ---- called by the library
+
+    @Override
+    public final R apply(Context at, C command) {
+        RocksTransaction transaction = transaction(at);
+        try {
+            return apply(at, command, transaction);
+        } finally {
+            transaction.end(); // This throws if the subclass has swallowed a failure, whose result would be wrong.
+        }
+    }
+
+    @Override
+    public final RocksView view() {
+        return current().view();
+    }
+
+    @Override
+    public final long open(Consumer<Entry> entries) throws IOException {
+        if (current != null) {
+            throw new IllegalStateException("the state machine of " + store + " is already open: close its node first");
+        }
+        DatabaseImport.runIfDue(store, directory);
+        Path path = directory.current();
+        OpenStore opened = OpenStore.open(store, path, directory.isNew(path));
+        current = opened;
+        directory.deleteAllBut(path); // Only now, because RocksDB's lock shows that no other process uses the store.
+        opened.entries().forEach(entries);
+        loaded(opened.state());
+        return opened.slot() > 0 ? opened.slot() : directory.isInitial(path) ? LOST : EXISTING_DATA;
+    }
+
+    @Override
+    public final void executed(long slot, List<Entry> changed) {
+        current().commit(slot, changed);
+    }
+
+    @Override
+    public final long durableSlot() {
+        return current().durableSlot();
+    }
+
+    @Override
+    public final CompletableFuture<?> requestFlush() {
+        return current().flushLater();
+    }
+
+    @Override
+    public final Path checkpointDirectory() {
+        return directory.checkpoints();
+    }
+
+    @Override
+    public final void checkpoint(Path target) {
+        current().checkpoint(target);
+    }
+
+    @Override
+    public final void verifyCheckpoint(Path checkpoint) throws IOException {
+        try (Database copy = Database.open(store, checkpoint, Database.Mode.READ_ONLY)) {
+            copy.verify();
+        }
+    }
+
+    @Override
+    public final List<Path> immutableFiles() throws IOException {
+        return Directories.list(directory.current()).stream()
+                .filter(StoreDirectory::isImmutable)
+                .toList();
+    }
+
+    @Override
+    public final void installCheckpoint(long slot, List<Entry> entries, Path checkpoint) throws IOException {
+        OpenStore old = current();
+        try (Database staged = Database.open(store, checkpoint, Database.Mode.EXISTING)) {
+            EntryLog.replace(staged, slot, entries);
+        }
+        current = OpenStore.open(store, directory.promote(checkpoint), false);
+        replaced.add(old);
+        old.retire();
+        replaced.removeIf(OpenStore::isClosed);
+        loaded(state());
+    }
+
+    @Override
+    public final Snapshot snapshot() {
+        return CheckpointStateMachine.super.snapshot();
+    }
+
+    @Override
+    public final void install(long slot, List<Entry> entries, InputStream in) throws IOException {
+        CheckpointStateMachine.super.install(slot, entries, in);
+    }
+
+    /** Flushes and closes the database. A subclass that overrides this method must call it. */
+    @Override
+    public void close() {
+        OpenStore open = current;
+        current = null;
+        replaced.forEach(OpenStore::close);
+        replaced.clear();
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    private OpenStore current() {
+        OpenStore open = current;
+        if (open == null) {
+            throw new IllegalStateException(store + " is not open: its node or group is not running");
+        }
+        return open;
+    }
+}

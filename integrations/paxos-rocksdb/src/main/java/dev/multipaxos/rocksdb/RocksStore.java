@@ -1,0 +1,169 @@
+package dev.multipaxos.rocksdb;
+
+import dev.multipaxos.StoreFactory;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.DBOptions;
+
+/** The location and settings of the database of a {@link RocksStateMachine}. Immutable. */
+public final class RocksStore {
+    private final Path directory;
+    private final boolean isHosted;
+    private final Set<String> families;
+    private final Consumer<DBOptions> options;
+    private final BiConsumer<String, ColumnFamilyOptions> familyOptions;
+    private final RocksMemory memory;
+    private final @Nullable Path source;
+
+    private RocksStore(
+            Path directory,
+            boolean isHosted,
+            Set<String> families,
+            Consumer<DBOptions> options,
+            BiConsumer<String, ColumnFamilyOptions> familyOptions,
+            RocksMemory memory,
+            @Nullable Path source) {
+        this.directory = directory;
+        this.isHosted = isHosted;
+        this.families = families;
+        this.options = options;
+        this.familyOptions = familyOptions;
+        this.memory = Objects.requireNonNull(memory, "memory");
+        this.source = source;
+    }
+
+    /**
+     * {@return a store with default settings}
+     *
+     * @param directory a directory for this store alone, beside the node's data directory. It is created if necessary
+     */
+    public static RocksStore at(Path directory) {
+        return new RocksStore(
+                directory.toAbsolutePath(),
+                false,
+                Set.of(RocksReader.DEFAULT_FAMILY),
+                options -> {},
+                (name, options) -> {},
+                RocksMemory.DEFAULT,
+                null);
+    }
+
+    /**
+     * {@return a store that also has these column families} Missing families are created, and none is ever dropped.
+     *
+     * @param names the names
+     */
+    public RocksStore withFamilies(String... names) {
+        Set<String> all = new TreeSet<>(families);
+        Collections.addAll(all, names);
+        if (all.contains(Database.LIBRARY_FAMILY) || all.contains("")) {
+            throw new IllegalArgumentException(
+                    "the name of a column family must not be empty or " + Database.LIBRARY_FAMILY);
+        }
+        return new RocksStore(directory, isHosted, all, options, familyOptions, memory, source);
+    }
+
+    /**
+     * {@return a store with further database options} Options that would make replicas differ fail the start.
+     *
+     * @param change modifies the defaults each time a database or a checkpoint is opened, on any thread
+     */
+    public RocksStore withOptions(Consumer<DBOptions> change) {
+        return new RocksStore(directory, isHosted, families, options.andThen(change), familyOptions, memory, source);
+    }
+
+    /**
+     * {@return a store with further options for column families} Comparators and merge operators must be the same on
+     * all members. The block cache is always that of the {@linkplain #withMemory memory budget}.
+     *
+     * @param change receives the name and the default options of each family, as for {@link #withOptions}
+     */
+    public RocksStore withFamilyOptions(BiConsumer<String, ColumnFamilyOptions> change) {
+        return new RocksStore(directory, isHosted, families, options, familyOptions.andThen(change), memory, source);
+    }
+
+    /**
+     * {@return a store with another memory budget} By default, all stores of a process share 256 MiB.
+     *
+     * @param budget the budget, which several stores may share
+     */
+    public RocksStore withMemory(RocksMemory budget) {
+        return new RocksStore(directory, isHosted, families, options, familyOptions, budget, source);
+    }
+
+    /**
+     * {@return a store that begins with the data of an existing database} Use it for the only initial member of a new
+     * cluster. The first start links the files and leaves the source unchanged. Later starts ignore the source.
+     *
+     * @param existing a closed RocksDB database, or the directory of a store whose cluster is lost
+     */
+    public RocksStore importFrom(Path existing) {
+        return new RocksStore(directory, isHosted, families, options, familyOptions, memory, existing.toAbsolutePath());
+    }
+
+    /**
+     * Returns a factory for {@link dev.multipaxos.GroupType#stored}. Each group gets a database in a subdirectory, with
+     * these settings and a share of this memory budget. The host deletes the database when the group leaves.
+     *
+     * @param machine creates a state machine from the group's name and its store
+     * @param <S> the type of the state machine
+     * @param <C> the type of commands
+     * @param <R> the type of results
+     * @return the factory, for one host
+     * @throws IllegalStateException if this store imports a database
+     */
+    public <S extends RocksStateMachine<C, R>, C, R> StoreFactory<S> perGroup(
+            BiFunction<String, RocksStore, S> machine) {
+        if (source != null) {
+            throw new IllegalStateException("importFrom works only for a standalone node, not with perGroup");
+        }
+        Objects.requireNonNull(machine, "machine");
+        return new GroupStores<>(
+                directory,
+                (group, path) -> machine.apply(
+                        group, new RocksStore(path, true, families, options, familyOptions, memory, null)));
+    }
+
+    /** {@return the store's directory} */
+    public Path directory() {
+        return directory;
+    }
+
+    boolean isHosted() {
+        return isHosted;
+    }
+
+    Set<String> families() {
+        return families;
+    }
+
+    RocksMemory memory() {
+        return memory;
+    }
+
+    @Nullable
+    Path source() {
+        return source;
+    }
+
+    void customize(DBOptions general) {
+        options.accept(general);
+    }
+
+    void customize(String family, ColumnFamilyOptions ofFamily) {
+        familyOptions.accept(family, ofFamily);
+    }
+
+    @Override
+    public String toString() {
+        return "the RocksDB store in " + directory;
+    }
+}

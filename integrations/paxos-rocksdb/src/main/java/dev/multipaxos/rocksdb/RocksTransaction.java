@@ -1,0 +1,191 @@
+package dev.multipaxos.rocksdb;
+
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.WriteBatchWithIndex;
+
+/**
+ * Changes the state. Reads see all earlier writes. The writes of a slot are held in native memory, and reach the
+ * database atomically when the slot ends.
+ */
+public final class RocksTransaction extends RocksReader {
+    /** The approximate memory that a row needs in a write buffer, besides its key and value. */
+    private static final int ROW_OVERHEAD_BYTES = 32;
+
+    private final ReadOptions options = new ReadOptions();
+    private final Set<String> mergeable = new HashSet<>();
+    private WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
+    private @Nullable Thread writer; // the thread that applies a command; null between commands
+    private boolean hasSavePoint; // whether the current command has written
+    private long version;
+    private long bytes;
+
+    RocksTransaction(Database database) {
+        super(database);
+    }
+
+    /**
+     * Sets the value of a key in the default family.
+     *
+     * @param key the key
+     * @param value the value
+     */
+    public void put(byte[] key, byte[] value) {
+        put(DEFAULT_FAMILY, key, value);
+    }
+
+    /**
+     * Sets the value of a key.
+     *
+     * @param family the column family
+     * @param key the key
+     * @param value the value
+     */
+    public synchronized void put(String family, byte[] key, byte[] value) {
+        try {
+            batch.put(beforeWrite(family, key.length + value.length), key, value);
+        } catch (RocksDBException e) {
+            throw database.failed(e);
+        }
+    }
+
+    /**
+     * Deletes a key of the default family, if it exists.
+     *
+     * @param key the key
+     */
+    public void delete(byte[] key) {
+        delete(DEFAULT_FAMILY, key);
+    }
+
+    /**
+     * Deletes a key, if it exists.
+     *
+     * @param family the column family
+     * @param key the key
+     */
+    public synchronized void delete(String family, byte[] key) {
+        try {
+            batch.delete(beforeWrite(family, key.length), key);
+        } catch (RocksDBException e) {
+            throw database.failed(e);
+        }
+    }
+
+    /**
+     * Deletes the keys of a range one by one. Later commands wait meanwhile, so spread millions over many commands.
+     *
+     * @param family the column family
+     * @param range the keys
+     */
+    public void deleteRange(String family, KeyRange range) {
+        scan(family, range).forEach(row -> delete(family, row.key()));
+    }
+
+    /**
+     * Applies the family's merge operator to a key. Throws an {@link IllegalArgumentException} if there is no operator.
+     *
+     * @param family the column family
+     * @param key the key
+     * @param operand the operand
+     */
+    public synchronized void merge(String family, byte[] key, byte[] operand) {
+        ColumnFamilyHandle handle = beforeWrite(family, key.length + operand.length);
+        if (!mergeable.contains(family) && !database.hasMergeOperator(family)) {
+            throw new IllegalArgumentException("the column family \"" + family
+                    + "\" has no merge operator: set one with RocksStore.withFamilyOptions");
+        }
+        mergeable.add(family);
+        try {
+            batch.merge(handle, key, operand);
+        } catch (RocksDBException e) {
+            throw database.failed(e);
+        }
+    }
+
+    /** Undoes the writes of the current command, and closes its scans. The command may write again afterwards. */
+    public synchronized void rollback() {
+        checkWritable();
+        closeCursors();
+        try {
+            if (hasSavePoint) {
+                hasSavePoint = false;
+                batch.rollbackToSavePoint();
+            }
+        } catch (RocksDBException e) {
+            throw database.failed(e);
+        }
+    }
+
+    private ColumnFamilyHandle beforeWrite(String family, int size) {
+        checkWritable();
+        if (!hasSavePoint) {
+            hasSavePoint = true;
+            batch.setSavePoint();
+        }
+        version++;
+        bytes += size + ROW_OVERHEAD_BYTES;
+        return database.family(family);
+    }
+
+    private void checkWritable() {
+        checkOpen();
+        if (!Thread.currentThread().equals(writer)) {
+            throw new IllegalStateException(
+                    "a transaction may write only during apply, onTimer or sessionEnded, and on their thread");
+        }
+    }
+
+    synchronized void begin() {
+        writer = Thread.currentThread();
+        hasSavePoint = false;
+    }
+
+    synchronized void end() {
+        writer = null;
+        closeCursors();
+        checkOpen();
+    }
+
+    /** Writes the slot's batch together with its {@link EntryLog} record, and returns the approximate size. */
+    synchronized long commit(long slot, byte[] record) {
+        end();
+        try {
+            batch.put(database.libraryFamily(), EntryLog.key(slot), record);
+            database.db().write(database.writeOptions(), batch);
+        } catch (RocksDBException e) {
+            throw database.failed(e);
+        }
+        batch.close(); // A cleared batch would keep its largest size, in each of thousands of groups.
+        batch = new WriteBatchWithIndex(true);
+        long written = bytes + record.length + ROW_OVERHEAD_BYTES;
+        bytes = 0;
+        return written;
+    }
+
+    @Override
+    byte @Nullable [] read(ColumnFamilyHandle family, byte[] key) throws RocksDBException {
+        return batch.getFromBatchAndDB(database.db(), family, options, key);
+    }
+
+    @Override
+    RocksIterator iterator(ColumnFamilyHandle family, ReadOptions bounds) {
+        return batch.newIteratorWithBase(family, database.db().newIterator(family, bounds), bounds);
+    }
+
+    @Override
+    long version() {
+        return version;
+    }
+
+    @Override
+    void free() {
+        batch.close();
+        options.close();
+    }
+}

@@ -1,0 +1,86 @@
+package dev.multipaxos.rocksdb;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/** Hashes a few consecutive rows of each column family. The choice depends only on the rows and the seed. */
+final class SampledDigest {
+    private static final int ROWS = 256;
+    private static final int BYTES = 256 << 10;
+    private static final int HALVINGS_MAX = 32;
+
+    private SampledDigest() {}
+
+    static long of(RocksReader state, long seed) {
+        CRC32C checksum = new CRC32C();
+        for (String family : state.database.declaredFamilies()) {
+            byte[] start = randomKey(state, family, new Random(seed * 0x9e3779b97f4a7c15L));
+            if (start != null) { // An empty family equals one that another member has not declared yet.
+                update(checksum, family.getBytes(StandardCharsets.UTF_8));
+                hash(state, family, start, checksum);
+            }
+        }
+        return checksum.getValue();
+    }
+
+    private static void hash(RocksReader state, String family, byte[] start, CRC32C checksum) {
+        int rows = 0;
+        long bytes = 0;
+        // The sample wraps around, so a small family is covered completely.
+        for (KeyRange range : List.of(KeyRange.between(start, null), KeyRange.between(null, start))) {
+            try (Stream<KeyValue> scan = state.scan(family, range)) {
+                for (Iterator<KeyValue> each = scan.iterator();
+                        rows < ROWS && bytes < BYTES && each.hasNext();
+                        rows++) {
+                    KeyValue row = each.next();
+                    update(checksum, row.key());
+                    update(checksum, row.value());
+                    bytes += row.key().length + row.value().length;
+                }
+            }
+        }
+    }
+
+    private static void update(CRC32C checksum, byte[] bytes) {
+        checksum.update(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());
+        checksum.update(bytes);
+    }
+
+    /** Halves the range of existing keys repeatedly. A seek to random bytes would miss keys with a common prefix. */
+    private static byte @Nullable [] randomKey(RocksReader state, String family, Random random) {
+        byte[] low = first(state, family, KeyRange.all());
+        byte[] high = first(state, family, KeyRange.all().reversed());
+        for (int i = 0; i < HALVINGS_MAX && low != null && high != null && !Arrays.equals(low, high); i++) {
+            byte[] middle = Arrays.compareUnsigned(low, high) < 0 ? middle(low, high) : middle(high, low);
+            if (random.nextBoolean()) {
+                low = Objects.requireNonNullElse(first(state, family, KeyRange.between(middle, null)), low);
+            } else {
+                high = first(state, family, KeyRange.between(null, middle).reversed());
+            }
+        }
+        return low;
+    }
+
+    /** {@return a key above {@code lower} and not above {@code upper}} Some comparators need it to keep the length. */
+    private static byte[] middle(byte[] lower, byte[] upper) {
+        int at = Arrays.mismatch(lower, upper);
+        byte[] middle = upper.clone();
+        middle[at] = (byte) (((at < lower.length ? lower[at] & 0xff : -1) + (upper[at] & 0xff) + 1) / 2);
+        Arrays.fill(middle, at + 1, middle.length, (byte) 0);
+        return middle;
+    }
+
+    private static byte @Nullable [] first(RocksReader state, String family, KeyRange range) {
+        try (Stream<KeyValue> scan = state.scan(family, range)) {
+            return scan.findFirst().map(KeyValue::key).orElse(null);
+        }
+    }
+}

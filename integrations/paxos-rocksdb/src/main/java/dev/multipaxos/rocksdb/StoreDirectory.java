@@ -1,0 +1,83 @@
+package dev.multipaxos.rocksdb;
+
+import dev.multipaxos.files.Directories;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The directory of a store. The database is the subdirectory {@code db-N} with the highest number, so one rename
+ * replaces it atomically. {@code db-0} began empty; all others began as a checkpoint or an import.
+ */
+record StoreDirectory(Path root) {
+    private static final String PREFIX = "db-";
+
+    static boolean isDatabase(Path directory) {
+        return Files.exists(directory.resolve("CURRENT"));
+    }
+
+    static boolean isImmutable(Path file) {
+        return file.toString().endsWith(".sst") || isBlob(file);
+    }
+
+    static boolean isBlob(Path file) {
+        return file.toString().endsWith(".blob");
+    }
+
+    Path checkpoints() {
+        return root.resolve("checkpoints");
+    }
+
+    /** {@return the databases, oldest first} */
+    List<Path> databases() throws IOException {
+        return Directories.list(root).stream()
+                .filter(entry -> number(entry) >= 0)
+                .sorted(Comparator.comparingLong(StoreDirectory::number))
+                .toList();
+    }
+
+    private static long number(Path entry) {
+        String name = String.valueOf(entry.getFileName());
+        return name.matches(PREFIX + "[0-9]{1,18}") ? Long.parseLong(name.substring(PREFIX.length())) : -1;
+    }
+
+    /** Returns the current database, as a real path: within a process, RocksDB's lock compares only path names. */
+    Path current() throws IOException {
+        List<Path> all = databases();
+        Path newest = all.isEmpty() ? root.resolve(PREFIX + 0) : all.get(all.size() - 1);
+        Directories.create(newest);
+        return newest.toRealPath();
+    }
+
+    boolean isInitial(Path database) {
+        return number(database) == 0;
+    }
+
+    /** {@return whether RocksDB may create the database} It must not replace one that has lost its file CURRENT. */
+    boolean isNew(Path database) throws IOException {
+        return isInitial(database) && Directories.list(database).stream().noneMatch(StoreDirectory::isImmutable);
+    }
+
+    /** Makes a closed and durable database the current one, and returns its new path. */
+    Path promote(Path staged) throws IOException {
+        long last = databases().stream().mapToLong(StoreDirectory::number).max().orElse(0);
+        Path target = Files.move(staged, root.resolve(PREFIX + (last + 1)), StandardCopyOption.ATOMIC_MOVE);
+        Directories.sync(root);
+        return target.toRealPath();
+    }
+
+    /** Deletes the databases that a crash has left after an install. */
+    void deleteAllBut(Path current) throws IOException {
+        if (!isInitial(current)) {
+            Directories.sync(root); // The last run may have ended between the rename and its fsync.
+        }
+        for (Path database : databases()) {
+            if (number(database) < number(current)) {
+                Directories.delete(database);
+            }
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package dev.multipaxos.rocksdb;
+
+import dev.multipaxos.StoreFailedException;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
+
+/** Turns RocksDB's errors into messages with a cause and a remedy. */
+final class StoreErrors {
+    private StoreErrors() {}
+
+    static StoreFailedException failure(RocksStore store, RocksDBException cause) {
+        return new StoreFailedException(
+                store + " " + explain(cause) + ". RocksDB reports: " + cause.getMessage(), cause);
+    }
+
+    static Status.Code code(RocksDBException error) {
+        return error.getStatus() == null
+                ? Status.Code.Undefined
+                : error.getStatus().getCode();
+    }
+
+    static boolean isLocked(RocksDBException error) {
+        String text = String.valueOf(error.getMessage());
+        return text.contains("While lock file")
+                || text.contains("lock hold by current process")
+                || text.contains("Failed to create lock file");
+    }
+
+    private static String explain(RocksDBException error) {
+        String text = String.valueOf(error.getMessage());
+        Status.Code code = code(error);
+        String rebuild =
+                "move that directory away, keep the data directory of the node or host, and restart this member: it fetches the state from the others. If it is the only member, restore a backup";
+        // The text is checked first, because RocksDB reports some of these errors as corruption while it opens.
+        if (text.contains("No space left") || text.contains("quota exceeded") || text.contains("Max allowed space")) {
+            return "cannot write, because its disk is full. Free space or enlarge the volume, and restart this member. Do not delete files of the store. The journal has all unflushed commands";
+        } else if (text.contains("Too many open files")) {
+            return "has run out of file descriptors. Raise the limit (ulimit -n), and restart this member";
+        } else if (text.contains("Permission denied") || text.contains("Read-only file system")) {
+            return "is not writable. Correct the owner and permissions of its files, or its mount, and restart this member";
+        } else if (isLocked(error)) {
+            return "is in use by another process or node. Stop that one, or give each member its own directory";
+        } else if (code == Status.Code.NotSupported || text.contains("format_version")) {
+            return "uses a feature that this RocksDB version or these options lack. Restart this member with the version and options of the member that wrote the files";
+        } else if (code == Status.Code.Corruption || text.contains("No such file") || text.contains("does not exist")) {
+            return "is corrupt. Check the disk, " + rebuild;
+        } else if (code == Status.Code.InvalidArgument) {
+            return "does not work with the configured options. Correct withOptions or withFamilyOptions; comparators and merge operators must be those with which the data was written";
+        }
+        return "has failed. Check the disk, and restart this member. If the error returns, " + rebuild;
+    }
+}

@@ -1,0 +1,240 @@
+package dev.multipaxos.rocksdb;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
+import dev.multipaxos.GroupHandle;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Retention;
+import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.Timing;
+import dev.multipaxos.files.Directories;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.operator.Operator;
+import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.transport.netty.PaxosClient;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RocksNodesTest {
+    static final Timing TIMING = Timing.defaults().withCallDeadline(Duration.ofMinutes(1));
+    static final Retention SHORT =
+            Retention.defaults().withSnapshotEveryBytes(512 << 10).withKeepBytes(0);
+
+    @TempDir
+    Path directory;
+
+    private final List<String> addresses = Ports.freeAddresses(3);
+    private final Map<Integer, PaxosNode<String, String>> nodes = new TreeMap<>();
+    private final Map<Integer, Table> tables = new TreeMap<>();
+
+    @AfterEach
+    void close() {
+        tables.values().forEach(table -> table.unblocked.complete(true));
+        nodes.values().forEach(PaxosNode::close);
+    }
+
+    static Membership members(List<String> addresses) {
+        return Membership.of(IntStream.range(0, addresses.size())
+                .mapToObj(i -> (i + 1) + "=" + addresses.get(i))
+                .toArray(String[]::new));
+    }
+
+    private Path store(int id) {
+        return directory.resolve("store-" + id);
+    }
+
+    private FileStorage journal(int id) {
+        return FileStorage.at(directory.resolve("journal-" + id)).withSegmentBytes(1 << 20);
+    }
+
+    private PaxosNode<String, String> start(int id, int size) {
+        tables.put(id, new Table(RocksStore.at(store(id))));
+        nodes.put(
+                id,
+                PaxosNode.builder(table(id), Codec.utf8(), Codec.utf8())
+                        .member(id, members(addresses.subList(0, size)))
+                        .storage(journal(id))
+                        .transport(NettyTransport.tcp())
+                        .timing(TIMING)
+                        .retention(SHORT)
+                        .start());
+        return node(id);
+    }
+
+    private String summary(int id) {
+        return node(id).reader(Table.class)
+                .readView(Consistency.LINEARIZABLE, Table::view, Table::summary)
+                .join();
+    }
+
+    /** Lengthens the log until the stores have been flushed several times, so that its start is trimmed. */
+    static void passLog(GroupHandle<String, String> group, Collection<Table> stores) {
+        for (int round = 0; round < 6; round++) {
+            long durable = stores.stream().mapToLong(Table::durableSlot).max().orElseThrow();
+            Cluster.await(Duration.ofMinutes(1), () -> {
+                group.propose("pad " + "x".repeat(100_000)).join();
+                return stores.stream().allMatch(table -> table.durableSlot() > durable);
+            });
+        }
+    }
+
+    @Test
+    void a_corrupt_member_stops_and_the_remedy_in_its_message_rebuilds_it() throws IOException {
+        Cluster.awaitFounded(start(1, 3), start(2, 3), start(3, 3));
+        node(1).propose("fill 0 500").join();
+        passLog(node(1), tables.values());
+        node(3).close();
+        Table.corrupt(store(3), ".sst");
+        start(3, 3);
+
+        assertThatThrownBy(() -> summary(3)).hasCauseInstanceOf(PaxosException.NodeStopped.class);
+        assertThat(node(3).status().failure())
+                .isInstanceOf(StoreFailedException.class)
+                .hasMessageContaining("is corrupt");
+
+        node(3).close();
+        Directories.delete(store(3));
+        start(3, 3);
+        assertThat(summary(3)).startsWith("500:").isEqualTo(summary(1));
+        assertThat(store(3).resolve("db-0")).doesNotExist();
+        close();
+        assertThat(Directories.files(directory))
+                .map(Path::toString)
+                .noneMatch(file -> file.contains(".snap") || file.contains("outgoing"));
+    }
+
+    @Test
+    void a_backup_restores_and_its_snapshot_file_is_deleted_later() throws IOException {
+        start(1, 1).propose("fill 0 500").join();
+        String expected = summary(1);
+        Path backup = directory.resolve("backup");
+        try (Operator operator = Operator.start(NettyTransport.tcp());
+                OutputStream out = Files.newOutputStream(backup)) {
+            operator.backUp(addresses.get(0), out);
+        }
+        close();
+        Directories.delete(store(1));
+        Directories.delete(directory.resolve("journal-1"));
+
+        try (Restoration restoration = Restoration.ofBackup(backup)) {
+            restoration.restore(1, members(addresses.subList(0, 1)), "restored", journal(1));
+        }
+        start(1, 1);
+
+        assertThat(summary(1)).isEqualTo(expected);
+        passLog(node(1), tables.values());
+        Cluster.await(() ->
+                Stream.of(directory.resolve("journal-1").toFile().list()).noneMatch(name -> name.contains(".snap")));
+    }
+
+    @Test
+    void slow_reads_of_every_level_do_not_delay_writes_and_at_most_four_run_at_once() {
+        PaxosNode<String, String> node = start(1, 1);
+        Table table = table(1);
+        node.propose("increment").join();
+        List<CompletableFuture<String>> reads = new ArrayList<>();
+        for (Consistency level : Consistency.values()) {
+            for (int i = 0; i < 2; i++) {
+                CompletableFuture<Boolean> opened = new CompletableFuture<>();
+                reads.add(node.reader(Table.class)
+                        .readView(
+                                level,
+                                machine -> {
+                                    opened.complete(true);
+                                    return machine.view();
+                                },
+                                view -> table.query(new Table.At(0, Instant.EPOCH), "block", view)));
+                opened.join();
+            }
+        }
+        Cluster.await(() -> table.blockedQueries.get() >= 4);
+
+        assertThat(node.propose("increment").join()).isEqualTo("2");
+
+        assertThat(table.blockedQueries).hasValue(4);
+        table.unblocked.complete(true);
+        assertThat(reads).map(CompletableFuture::join).containsOnly("1");
+        Cluster.await(() -> "0".equals(table.property("default", "rocksdb.num-snapshots")));
+    }
+
+    @Test
+    void a_slow_remote_query_does_not_delay_the_writes_of_its_client() {
+        start(1, 1).propose("increment").join();
+        try (var client = PaxosClient.builder(Codec.utf8(), Codec.utf8())
+                .servers(addresses.get(0))
+                .deadline(Cluster.LONG)
+                .retryInterval(Cluster.LONG)
+                .start()) {
+            CompletableFuture<String> read = client.read(Consistency.LINEARIZABLE, "block");
+            Cluster.await(() -> table(1).blockedQueries.get() == 1);
+
+            assertThat(client.propose("increment").join()).isEqualTo("2");
+
+            table(1).unblocked.complete(true);
+            assertThat(read.join()).isEqualTo("1");
+        }
+    }
+
+    @Test
+    void a_failed_start_closes_the_store() throws IOException {
+        start(1, 1).propose("increment").join();
+        close();
+        Files.move(directory.resolve("journal-1"), directory.resolve("aside"));
+        assertThatThrownBy(() -> start(1, 1)).hasMessageContaining("FOREIGN");
+
+        Directories.delete(directory.resolve("journal-1"));
+        Files.move(directory.resolve("aside"), directory.resolve("journal-1"));
+        assertThat(start(1, 1).propose("increment").join()).isEqualTo("2");
+    }
+
+    @Test
+    void the_example_of_the_guide_works() {
+        try (var node = PaxosNode.builder(new Users(RocksStore.at(store(1))), Codec.utf8(), Codec.int64())
+                .member(1, members(addresses.subList(0, 1)))
+                .storage(journal(1))
+                .transport(NettyTransport.tcp())
+                .timing(TIMING)
+                .start()) {
+            assertThat(Stream.of("ada", "ada", "adam", "eve")
+                            .map(name -> node.propose(name).join()))
+                    .containsExactly(1L, 0L, 1L, 1L);
+            assertThat(node.reader(Users.class)
+                            .readAt(Freshness.of(Consistency.LINEARIZABLE), (users, at) -> users.query(at, "ad"))
+                            .join())
+                    .isEqualTo(2);
+        }
+    }
+
+    private PaxosNode<String, String> node(int id) {
+        return requireNonNull(nodes.get(id));
+    }
+
+    private Table table(int id) {
+        return requireNonNull(tables.get(id));
+    }
+}

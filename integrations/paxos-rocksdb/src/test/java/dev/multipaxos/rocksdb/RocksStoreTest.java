@@ -1,0 +1,231 @@
+package dev.multipaxos.rocksdb;
+
+import static dev.multipaxos.rocksdb.Table.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.DurableStateMachine.Entry;
+import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.files.Directories;
+import dev.multipaxos.fixtures.Cluster;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.CompactionStyle;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+
+class RocksStoreTest {
+    @TempDir
+    Path directory;
+
+    private RocksStore store(String name) {
+        return RocksStore.at(directory.resolve(name));
+    }
+
+    private static Table filled(RocksStore store, int rows) throws IOException {
+        Table table = new Table(store);
+        assertThat(table.start()).isEqualTo(DurableStateMachine.LOST);
+        table.write(transaction -> Table.fill(transaction, 0, rows, 0));
+        table.requestFlush().join();
+        return table;
+    }
+
+    private static byte[] snapshot(Table table) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        table.snapshot().writeTo(out);
+        return out.toByteArray();
+    }
+
+    @Test
+    void the_slot_and_the_entries_survive_a_restart_but_an_unfinished_slot_does_not() throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        Map<Bytes, Entry> expected = new HashMap<>();
+        try (Table table = new Table(store("a"))) {
+            table.start();
+            for (int i = 0; i < 1_000; i++) {
+                Entry entry = new Entry(
+                        Bytes.utf8("e" + random.nextInt(30)),
+                        random.nextInt(3) == 0 ? null : Bytes.wrap(Table.value(i), 1, random.nextInt(3) * 2_000));
+                expected.put(entry.key(), entry);
+                table.endSlot(entry);
+            }
+            assertThat(table.durableSlot()).isZero();
+            table.run(transaction -> transaction.put(bytes("counter"), bytes("1")));
+        }
+        expected.values().removeIf(entry -> entry.value() == null);
+        try (Table table = new Table(store("a"))) {
+            List<Entry> found = new ArrayList<>();
+            assertThat(table.open(found::add)).isEqualTo(1_000);
+            assertThat(found).containsExactlyInAnyOrderElementsOf(expected.values());
+            assertThat(Table.text(table.state(), "counter")).isEqualTo("0");
+        }
+    }
+
+    @Test
+    void the_format_of_a_record_is_unchanged() throws Exception {
+        try (Table table = new Table(store("a"))) {
+            table.start();
+            table.endSlot(new Entry(Bytes.utf8("k"), Bytes.utf8("v")), new Entry(Bytes.utf8("x"), null));
+        }
+        try (Database database = Database.open(store("a"), directory.resolve("a/db-0"), Database.Mode.READ_ONLY)) {
+            assertThat(database.libraryFamily().getName()).isEqualTo(bytes("__multipaxos"));
+            assertThat(database.db().get(database.libraryFamily(), new byte[] {0, 0, 0, 0, 0, 0, 0, 1}))
+                    .asHexString()
+                    .isEqualTo("01016B00000001760178FFFFFFFF");
+        }
+    }
+
+    @Test
+    void a_view_keeps_the_replaced_database_until_it_is_closed() throws IOException {
+        try (Table source = filled(store("a"), 20);
+                Table target = filled(store("b"), 5)) {
+            byte[] snapshot = snapshot(source);
+            assertThatThrownBy(() ->
+                            target.install(7, List.of(), new ByteArrayInputStream(snapshot, 0, snapshot.length / 2)))
+                    .hasMessageContaining("truncated");
+            try (RocksView old = target.view()) {
+                target.install(7, List.of(), new ByteArrayInputStream(snapshot));
+                assertThat(Table.summary(old)).startsWith("5:");
+            }
+            assertThat(Table.summary(target.state())).isEqualTo(Table.summary(source.state()));
+            assertThat(target.durableSlot()).isEqualTo(7);
+            assertThat(directory.resolve("b/db-0")).doesNotExist();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {".sst", ".blob"})
+    void corruption_reaches_neither_a_snapshot_nor_a_result(String suffix) throws IOException {
+        RocksStore store =
+                store("a").withFamilyOptions((family, options) -> options.setEnableBlobFiles(suffix.equals(".blob")));
+        try (Table table = filled(store, 100)) {
+            Table.corrupt(directory, suffix);
+
+            assertThatThrownBy(() -> snapshot(table))
+                    .isInstanceOf(StoreFailedException.class)
+                    .hasMessageContainingAll(
+                            "is corrupt",
+                            "move that directory away",
+                            store.directory().toString());
+            assertThatThrownBy(() ->
+                            table.run(transaction -> assertThat(catchThrowable(() -> Table.summary(transaction)))
+                                    .isNotNull()))
+                    .isInstanceOf(StoreFailedException.class);
+        }
+    }
+
+    @Test
+    void a_database_that_has_lost_a_file_is_not_created_again() throws IOException {
+        filled(store("a"), 5).close();
+        Files.delete(directory.resolve("a/db-0/CURRENT"));
+        assertThatThrownBy(new Table(store("a"))::start).hasMessageContaining("is corrupt");
+    }
+
+    @Test
+    void a_store_that_is_in_use_or_has_unsafe_options_is_refused() throws IOException {
+        try (Table table = filled(store("a"), 5)) {
+            assertThatThrownBy(new Table(store("a/../a"))::start).hasMessageContaining("is in use");
+            assertThat(Table.summary(table.state())).startsWith("5:");
+        }
+        RocksStore fifo =
+                store("b").withFamilyOptions((family, options) -> options.setCompactionStyle(CompactionStyle.FIFO));
+        assertThatThrownBy(new Table(fifo)::start).hasMessageContaining("does not support FIFO");
+    }
+
+    @Test
+    void digests_ignore_the_layout_of_the_files_and_find_one_different_row() throws IOException {
+        try (Table one = filled(store("a"), 1_000);
+                Table other = filled(store("b").withFamilies("unused"), 500)) {
+            other.write(transaction -> Table.fill(transaction, 400, 600, 0));
+            Predicate<Table.At> agree = at -> one.digest(at).equals(other.digest(at));
+            List<Table.At> slots = LongStream.range(1, 100)
+                    .mapToObj(slot -> new Table.At(slot, Instant.EPOCH))
+                    .toList();
+            assertThat(slots).allMatch(agree);
+
+            other.write(transaction -> Table.fill(transaction, 777, 1, 1));
+            assertThat(slots).anyMatch(agree.negate());
+        }
+    }
+
+    @Test
+    void an_idle_store_is_flushed_when_another_needs_the_memory() throws IOException {
+        RocksMemory memory = RocksMemory.of(24 << 20);
+        try (Table idle = filled(store("a").withMemory(memory), 0);
+                Table busy = filled(store("b").withMemory(memory), 0)) {
+            idle.write(transaction -> Table.fill(transaction, 0, 1_500, 0));
+            assertThat(idle.durableSlot()).isEqualTo(1);
+            assertThat(memory.usedBytes()).isGreaterThan(5 << 20);
+
+            busy.write(transaction -> Table.fill(transaction, 0, 600, 0));
+
+            Cluster.await(() -> idle.durableSlot() == 2);
+        }
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
+    void an_import_includes_a_separate_write_ahead_log_and_refuses_to_lose_data() throws Exception {
+        RocksDB.loadLibrary();
+        Path source = directory.resolve("old");
+        RocksStore plain = store("new").importFrom(source);
+        assertThatThrownBy(new Table(plain)::start).hasMessageContaining("no file CURRENT");
+        try (Options options = new Options()
+                        .setCreateIfMissing(true)
+                        .setMergeOperatorName("stringappend")
+                        .setWalDir(directory.resolve("wal: 1").toString());
+                RocksDB old = RocksDB.open(options, source.toString())) {
+            old.createColumnFamily(new ColumnFamilyDescriptor(bytes("extra"))).close();
+            old.merge(bytes("k"), bytes("a"));
+            old.merge(bytes("k"), bytes("b"));
+            assertThatThrownBy(new Table(plain)::start).hasMessageContaining("Close it first");
+        }
+        List<Path> before = Directories.files(source);
+        RocksStore merging = plain.withFamilyOptions((family, options) -> options.setMergeOperatorName("stringappend"));
+        assertThatThrownBy(new Table(store("old"))::start).hasMessageContaining("importFrom");
+        assertThatThrownBy(new Table(plain.withFamilies("extra"))::start).hasMessageContaining("merge operator");
+        assertThatThrownBy(new Table(merging)::start).hasMessageContaining("[default, extra]");
+
+        try (Table table = new Table(merging.withFamilies("extra"))) {
+            assertThat(table.start()).isEqualTo(DurableStateMachine.EXISTING_DATA);
+            assertThat(Table.text(table.state(), "k")).isEqualTo("a,b");
+            table.endSlot();
+        }
+        assertThat(Directories.files(source)).isEqualTo(before);
+        Directories.delete(source);
+        try (Table table = new Table(merging)) {
+            assertThat(table.start()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void the_store_of_a_survivor_can_be_imported_but_not_into_a_used_store() throws IOException {
+        filled(store("survivor"), 5).close();
+        filled(store("used"), 1).close();
+        assertThatThrownBy(new Table(store("used").importFrom(directory.resolve("survivor")))::start)
+                .hasMessageContaining("already has a database");
+        try (Table table = new Table(store("new").importFrom(directory.resolve("survivor")))) {
+            assertThat(table.start()).isEqualTo(DurableStateMachine.EXISTING_DATA);
+            assertThat(Table.summary(table.state())).startsWith("5:");
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package dev.multipaxos.rocksdb;
+
+import static dev.multipaxos.rocksdb.Table.bytes;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.NavigableMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.BuiltinComparator;
+
+class RocksTransactionTest {
+    @TempDir
+    Path directory;
+
+    private static byte[] key(SplittableRandom random) {
+        byte[] key = new byte[random.nextInt(4)];
+        for (int i = 0; i < key.length; i++) {
+            key[i] = (byte) random.nextInt(-1, 3);
+        }
+        return key;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void random_commands_that_write_during_scans_behave_like_a_sorted_map(boolean isReversedOrder) throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        Comparator<byte[]> bytewise = Arrays::compareUnsigned;
+        TreeMap<byte[], byte[]> model = new TreeMap<>(isReversedOrder ? bytewise.reversed() : bytewise);
+        RocksStore store = RocksStore.at(directory)
+                .withFamilyOptions((family, options) -> options.useCappedPrefixExtractor(1)
+                        .setComparator(
+                                isReversedOrder
+                                        ? BuiltinComparator.REVERSE_BYTEWISE_COMPARATOR
+                                        : BuiltinComparator.BYTEWISE_COMPARATOR));
+        try (Table table = new Table(store)) {
+            table.start();
+            for (int i = 1; i <= 2_000; i++) {
+                table.run(transaction -> command(transaction, model, random));
+                if (random.nextInt(4) == 0) {
+                    table.endSlot();
+                    try (RocksView view = table.view()) {
+                        scan(view, model, random, () -> {});
+                    }
+                }
+                if (i % 400 == 0) {
+                    table.requestFlush().join();
+                }
+            }
+        }
+    }
+
+    private static void command(
+            RocksTransaction transaction, NavigableMap<byte[], byte[]> model, SplittableRandom random) {
+        TreeMap<byte[], byte[]> before = new TreeMap<>(model);
+        Runnable write = () -> {
+            byte[] key = key(random);
+            assertThat(transaction.get(key)).isEqualTo(model.get(key));
+            switch (random.nextInt(4)) {
+                case 0 -> {
+                    model.put(key, key(random));
+                    transaction.put(key, model.get(key));
+                }
+                case 1 -> {
+                    model.remove(key);
+                    transaction.delete(key);
+                }
+                default -> {}
+            }
+        };
+        write.run();
+        scan(transaction, model, random, write);
+        if (random.nextInt(5) == 0) {
+            transaction.rollback();
+            model.clear();
+            model.putAll(before);
+        }
+    }
+
+    private static void scan(
+            RocksReader reader, NavigableMap<byte[], byte[]> model, SplittableRandom random, Runnable between) {
+        byte[] from = random.nextBoolean() ? null : key(random);
+        byte[] before = random.nextBoolean() ? null : key(random);
+        boolean backwards = random.nextBoolean();
+        KeyRange range = KeyRange.between(from, before);
+        NavigableMap<byte[], byte[]> rows = from == null ? model : model.tailMap(from, true);
+        if (before != null) {
+            rows = from != null && model.comparator().compare(from, before) > 0
+                    ? new TreeMap<>(model.comparator())
+                    : rows.headMap(before, false);
+        }
+        rows = backwards ? rows.descendingMap() : rows;
+        Iterator<KeyValue> found =
+                reader.scan(backwards ? range.reversed() : range).iterator();
+        for (var next = rows.firstEntry(); next != null; next = rows.higherEntry(next.getKey())) {
+            KeyValue row = found.next();
+            assertThat(row.key()).isEqualTo(next.getKey());
+            assertThat(row.value()).isEqualTo(next.getValue());
+            between.run();
+        }
+        assertThat(found.hasNext()).isFalse();
+    }
+
+    @Test
+    void a_prefix_may_end_with_the_highest_byte() throws IOException {
+        try (Table table = new Table(RocksStore.at(directory))) {
+            table.start();
+            table.write(transaction -> {
+                for (byte[] key : new byte[][] {{1}, {1, -1}, {1, -1, -1}, {2}, {-1}, {-1, 5}}) {
+                    transaction.put(key, key);
+                }
+                transaction.deleteRange("default", KeyRange.prefix(new byte[] {1, -1}));
+                transaction.deleteRange("default", KeyRange.prefix(new byte[] {-1}));
+            });
+            assertThat(table.state().scan(KeyRange.all()).map(KeyValue::key))
+                    .containsExactly(new byte[] {1}, new byte[] {2});
+        }
+    }
+
+    @Test
+    void merges_are_visible_at_once_and_need_an_operator() throws IOException {
+        RocksStore store = RocksStore.at(directory).withFamilies("lists").withFamilyOptions((family, options) -> {
+            if (family.equals("lists")) {
+                options.setMergeOperatorName("stringappend");
+            }
+        });
+        try (Table table = new Table(store)) {
+            table.start();
+            table.write(transaction -> transaction.put("lists", bytes("k"), bytes("a")));
+            table.write(transaction -> {
+                transaction.merge("lists", bytes("k"), bytes("b"));
+                transaction.merge("lists", bytes("k"), bytes("c"));
+                assertThat(transaction.get("lists", bytes("k"))).isEqualTo(bytes("a,b,c"));
+                assertThat(transaction.scan("lists", KeyRange.all()).map(KeyValue::value))
+                        .containsExactly(bytes("a,b,c"));
+                assertThatThrownBy(() -> transaction.merge("default", bytes("k"), bytes("b")))
+                        .hasMessageContaining("no merge operator");
+                assertThatThrownBy(() -> transaction.get("list", bytes("k"))).hasMessageContaining("withFamilies");
+            });
+        }
+    }
+
+    @Test
+    void objects_that_are_used_too_late_throw_instead_of_crashing() throws IOException {
+        AtomicReference<RocksTransaction> kept = new AtomicReference<>();
+        RocksView view;
+        Stream<KeyValue> rows;
+        try (Table table = new Table(RocksStore.at(directory))) {
+            table.start();
+            table.write(kept::set);
+            assertThatThrownBy(() -> requireNonNull(kept.get()).delete(bytes("k")))
+                    .hasMessageContaining("only during apply");
+            assertThatThrownBy(() -> table.transaction(new Table.At(1, Instant.EPOCH)))
+                    .hasMessageContaining("only apply");
+            view = table.view();
+            rows = view.scan(KeyRange.all());
+        }
+        assertThatThrownBy(() -> view.get(bytes("k"))).hasMessageContaining("is closed");
+        assertThatThrownBy(() -> requireNonNull(kept.get()).get(bytes("k"))).hasMessageContaining("is closed");
+        assertThatThrownBy(rows::toList).hasMessageContaining("is closed");
+    }
+}

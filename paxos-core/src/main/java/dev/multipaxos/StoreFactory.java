@@ -1,0 +1,32 @@
+package dev.multipaxos;
+
+import java.io.IOException;
+import java.util.Set;
+
+/**
+ * A factory for {@link GroupType#stored} whose stores the host deletes. The host deletes a store after its group has
+ * left and its {@link ManagedStateMachine} is closed. After a restart, it also deletes the stores that a crash has left
+ * without a group.
+ *
+ * @param <S> the type of the state machine
+ */
+public interface StoreFactory<S> extends GroupType.Factory<S> {
+
+    /**
+     * Lists the existing stores. The host calls this method when it starts, before it creates any state machine.
+     *
+     * @param storageId identifies the host's data directory. Record the id with the stores, and refuse any other id:
+     *     to a host with a wrong or empty data directory, every store looks like an orphan
+     * @return the numbers of the stores
+     * @throws IOException if the stores cannot be listed or belong to another directory; the host does not start
+     */
+    Set<Integer> attach(long storageId) throws IOException;
+
+    /**
+     * Deletes a store, if it exists. This method runs on a background thread.
+     *
+     * @param store the number of the store
+     * @throws IOException if the store cannot be deleted; the host logs the error, and retries after its next start
+     */
+    void delete(int store) throws IOException;
+}

@@ -1,0 +1,39 @@
+package dev.multipaxos;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports that a state machine's own store has failed on this member, for example because its disk is full or a file is
+ * corrupt. Unlike other exceptions from a state machine, this one does not blame the command or query. The member stops
+ * with the exception's message, and clients retry on another member.
+ */
+public final class StoreFailedException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+    private static final int CAUSES_MAX = 32;
+
+    /**
+     * Creates an exception.
+     *
+     * @param message states the store, the problem and the remedy
+     * @param cause the storage engine's error, if any
+     */
+    public StoreFailedException(String message, @Nullable Throwable cause) {
+        super(message, cause);
+    }
+
+    /**
+     * Finds a store's failure that other code has wrapped.
+     *
+     * @param thrown any exception
+     * @return the first {@code StoreFailedException} in the chain of causes; {@code thrown} if there is none
+     */
+    public static Throwable unwrap(Throwable thrown) {
+        Throwable next = thrown;
+        for (int depth = 0; next != null && depth < CAUSES_MAX; depth++, next = next.getCause()) {
+            if (next instanceof StoreFailedException) {
+                return next;
+            }
+        }
+        return thrown;
+    }
+}

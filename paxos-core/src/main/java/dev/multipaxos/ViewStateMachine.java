@@ -1,0 +1,53 @@
+package dev.multipaxos;
+
+import dev.multipaxos.runtime.store.Resources;
+
+/**
+ * A state machine that hands out immutable views of its state, so that slow reads do not delay commands. Client queries
+ * and {@link StateReader#readView} then run on query threads, at every consistency level. Watches are still
+ * re-evaluated on the apply thread.
+ *
+ * @param <C> the type of commands and client queries
+ * @param <R> the type of their results
+ * @param <V> the type of the views
+ */
+public interface ViewStateMachine<C, R, V extends AutoCloseable> extends StateMachine<C, R> {
+
+    /**
+     * Opens a view of the current state. This method runs on the apply thread between two slots, and must be fast. The
+     * library uses the view for one query and then closes it.
+     *
+     * @return a view that neither later commands nor an installed snapshot change
+     */
+    V view();
+
+    /**
+     * Executes a client query. This method runs concurrently with {@link #apply} and with other queries, so it must
+     * read the state only through the view.
+     *
+     * @param at the slot and the log time of the view
+     * @param query the query
+     * @param view the state
+     * @return the result
+     */
+    R query(Context at, C query, V view);
+
+    /** Opens a view and executes the query on the calling thread. Watches and the test kit use this method. */
+    @Override
+    default R query(Context at, C query) {
+        V view = view();
+        try {
+            return query(at, query, view);
+        } finally {
+            Resources.close(view, "a view");
+        }
+    }
+
+    /**
+     * {@return how many queries of this replica may run at the same time; 4 by default} Further queries wait. They
+     * count against {@link Limits#pendingCalls}. The library calls this method once, at startup.
+     */
+    default int concurrentQueries() {
+        return 4;
+    }
+}

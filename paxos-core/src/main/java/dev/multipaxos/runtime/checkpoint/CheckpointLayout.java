@@ -1,0 +1,49 @@
+package dev.multipaxos.runtime.checkpoint;
+
+import dev.multipaxos.files.Directories;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.wire.stored.CheckpointManifest.Item;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.Objects;
+import org.slf4j.Logger;
+
+/** The paths of one outgoing or incoming checkpoint. */
+record CheckpointLayout(Path root) {
+    private static final Logger LOG = NodeLog.of(CheckpointLayout.class);
+
+    /** {@return the file with the start of the snapshot, up to the end of the manifest} */
+    Path head() {
+        return root.resolve("head");
+    }
+
+    /** {@return the directory that the storage engine sees} */
+    Path files() {
+        return root.resolve("files");
+    }
+
+    Path file(Item item) {
+        return files().resolve(item.name());
+    }
+
+    /** Returns the path of a file, after creating its directory. */
+    Path prepare(Item item) throws IOException {
+        Files.createDirectories(Objects.requireNonNull(file(item).getParent()));
+        return file(item);
+    }
+
+    /** {@return the path of an incomplete download} Only these files are written; the others may be hard links. */
+    Path partial(Item item) {
+        return root.resolve("partial-" + HexFormat.of().formatHex(item.sha256().toArray()));
+    }
+
+    void delete() {
+        try {
+            Directories.delete(root);
+        } catch (IOException e) {
+            LOG.warn("{} could not be deleted; the next start tries again", root, e);
+        }
+    }
+}

@@ -1,0 +1,220 @@
+package dev.multipaxos.runtime.checkpoint;
+
+import dev.multipaxos.CheckpointStateMachine;
+import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.files.Directories;
+import dev.multipaxos.runtime.checkpoint.IncomingFile.State;
+import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.stored.CheckpointManifest;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Writes an incoming snapshot directly into the files of a checkpoint. Its {@link #position} skips the data that this
+ * member already has, so that data is never requested. The files survive {@link #close} and a restart, for the next
+ * attempt. Owned by the transfer thread.
+ */
+public final class IncomingCheckpoint implements SnapshotStore.Writer {
+    private static final Logger LOG = NodeLog.of(IncomingCheckpoint.class);
+
+    private final SnapshotStore.Id id;
+    private final CheckpointStateMachine<?, ?> machine;
+    private final CheckpointLayout layout;
+    private final Consumer<@Nullable DirectorySnapshot> onEnd;
+    private final List<Integer> checksums = new ArrayList<>(); // one for each complete file
+    private LocalFiles local = new LocalFiles(List.of());
+    private @Nullable CheckpointManifest manifest; // null while the head is arriving
+    private @Nullable IncomingFile file; // null before the first file and after the last
+    private @Nullable DirectorySnapshot complete;
+    private long start; // the position of the current file; without a file, the current position
+    private long parsedBytes; // the size of the head at the last attempt to parse it
+    private long fetchedBytes;
+
+    /** Creates the writer. {@code onEnd} receives the committed snapshot, or null if the transfer was abandoned. */
+    IncomingCheckpoint(
+            SnapshotStore.Id id,
+            CheckpointStateMachine<?, ?> machine,
+            CheckpointLayout layout,
+            Consumer<@Nullable DirectorySnapshot> onEnd) {
+        this.id = id;
+        this.machine = machine;
+        this.layout = layout;
+        this.onEnd = onEnd;
+    }
+
+    @Override
+    public long position() {
+        return start + (file == null ? 0 : file.position());
+    }
+
+    /** {@return the end of the range that can be requested now} The range is empty during local work. */
+    public long wantedUpTo() {
+        return file == null ? id.bytes() : hasLocalWork() ? position() : start + file.bytes();
+    }
+
+    /** {@return whether {@link #readLocal} must be called before more bytes are requested} */
+    public boolean hasLocalWork() {
+        return file != null && file.state() != State.FETCHING;
+    }
+
+    /** Compares a few megabytes of local data. The steps are small, because other transfers share the thread. */
+    public void readLocal() {
+        try {
+            Objects.requireNonNull(file).readLocal();
+            advance();
+        } catch (IOException e) {
+            throw failed(e);
+        }
+    }
+
+    /** Uses the bytes up to {@link #wantedUpTo}, and ignores the rest. */
+    @Override
+    public void write(byte[] source, int offset, int length) throws StorageException {
+        fetchedBytes += length;
+        try {
+            if (manifest == null) {
+                writeHead(source, offset, length);
+            } else if (file == null) {
+                start += length; // The trailer is a constant.
+            } else if (!hasLocalWork()) {
+                file.write(source, offset, length);
+                advance();
+            }
+        } catch (StorageException e) {
+            throw e;
+        } catch (IOException e) {
+            throw failed(e);
+        }
+    }
+
+    private void writeHead(byte[] source, int offset, int length) throws IOException {
+        Files.createDirectories(layout.files());
+        try (OutputStream out = new FileOutputStream(layout.head().toFile(), start > 0)) {
+            out.write(source, offset, length);
+        }
+        start += length;
+        // The size of the head is unknown. Parsing it only when it has doubled keeps the total work linear.
+        if (start >= Math.min(2 * parsedBytes, id.bytes())) {
+            parsedBytes = start;
+            SnapshotHead head = parseHead();
+            if (head != null) {
+                beginFiles(head);
+            }
+        }
+    }
+
+    private @Nullable SnapshotHead parseHead() throws StorageException {
+        try {
+            SnapshotHead head = SnapshotHead.parse(layout.head());
+            if (head == null
+                    ? start == id.bytes()
+                    : head.bytes() + head.manifest().contentBytes() != id.bytes()) {
+                throw new IOException("it is not a checkpoint of " + id.bytes() + " bytes");
+            }
+            return head;
+        } catch (IOException e) {
+            throw new StorageException(
+                    StorageException.Code.DAMAGED,
+                    "the snapshot of slot " + id.slot() + " cannot be used: " + e.getMessage()
+                            + ". Check that all members run the same kind of state machine",
+                    e);
+        }
+    }
+
+    private void beginFiles(SnapshotHead head) throws IOException {
+        try (FileChannel channel = FileChannel.open(layout.head(), StandardOpenOption.WRITE)) {
+            channel.truncate(head.bytes());
+        }
+        Set<Path> wanted = new HashSet<>(List.of(layout.head()));
+        head.manifest().files().forEach(item -> Collections.addAll(wanted, layout.file(item), layout.partial(item)));
+        for (Path earlier : Directories.files(layout.root())) {
+            if (!wanted.contains(earlier)) {
+                Files.delete(earlier);
+            }
+        }
+        try {
+            local = new LocalFiles(machine.immutableFiles());
+        } finally {
+            InterruptFlag.clear();
+        }
+        manifest = head.manifest();
+        start = head.bytes();
+        advance();
+    }
+
+    /** Moves on to the first incomplete file. */
+    private void advance() throws IOException {
+        CheckpointManifest all = Objects.requireNonNull(manifest);
+        while (file == null || file.state() == State.COMPLETE) {
+            if (file != null) {
+                checksums.add(file.crc());
+                start += file.bytes();
+                file = null;
+            }
+            if (checksums.size() == all.files().size()) {
+                complete = new DirectorySnapshot(id.group(), id.slot(), layout, all, checksums);
+                return;
+            }
+            file = new IncomingFile(all.files().get(checksums.size()), layout, local);
+        }
+        if (file.state() == State.CORRUPT) { // Skip to the trailer; the snapshot then fails its final check.
+            file = null;
+            start = id.bytes() - CheckpointManifest.TRAILER.length();
+        }
+    }
+
+    /** {@return whether all files are present, and the whole snapshot has the expected checksum} */
+    public boolean isIntact() {
+        return complete != null && complete.id().equals(id);
+    }
+
+    @Override
+    public SnapshotStore.Id commit() {
+        DirectorySnapshot snapshot = Objects.requireNonNull(complete, "the checkpoint is incomplete");
+        try {
+            Directories.syncTree(layout.files());
+        } catch (IOException e) {
+            throw failed(e);
+        }
+        LOG.info(
+                "the checkpoint of slot {} has {} bytes in {} files; {} bytes were fetched",
+                id.slot(),
+                id.bytes(),
+                checksums.size(),
+                fetchedBytes);
+        onEnd.accept(snapshot);
+        return snapshot.id();
+    }
+
+    @Override
+    public void close() {
+        onEnd.accept(null);
+    }
+
+    /** Deletes the files, because they may have filled the disk, and cannot be trusted after a failed fsync. */
+    private StoreFailedException failed(IOException cause) {
+        layout.delete();
+        return new StoreFailedException(
+                "the checkpoint of slot " + id.slot() + " cannot be stored in " + layout.root() + ": " + cause
+                        + ". It needs up to " + id.bytes()
+                        + " bytes beside the current store. Free that space or repair the disk, and restart this member. The store is unchanged",
+                cause);
+    }
+}

@@ -1,0 +1,142 @@
+package dev.multipaxos.runtime.checkpoint;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.files.Directories;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.wire.stored.CheckpointManifest;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Iterator;
+import org.slf4j.Logger;
+
+/**
+ * Obtains one file of an incoming checkpoint. It first tries the result of an earlier transfer and the store's own
+ * files, then resumes or starts a download. Owned by the transfer thread.
+ */
+final class IncomingFile {
+    private static final Logger LOG = NodeLog.of(IncomingFile.class);
+
+    /** A download is fsynced in steps of this size, because one large fsync would delay those of the journal. */
+    private static final long SYNC_BYTES = 8 << 20;
+
+    /** The progress of a file. */
+    enum State {
+        /** A complete local file is being hashed. */
+        COMPARING,
+        /** The part that an earlier transfer has downloaded is being hashed. */
+        RESUMING,
+        FETCHING,
+        COMPLETE,
+        /** The downloaded file does not have the expected hash. */
+        CORRUPT
+    }
+
+    private final CheckpointManifest.Item item;
+    private final Path target;
+    private final Path partial;
+    private final LocalFiles local;
+    private final Iterator<Path> candidates;
+    private Path compared;
+    private ContentDigest digest = new ContentDigest();
+    private State state = State.COMPARING;
+    private boolean isResumed;
+
+    IncomingFile(CheckpointManifest.Item item, CheckpointLayout layout, LocalFiles local) throws IOException {
+        this.item = item;
+        this.target = layout.prepare(item);
+        this.partial = layout.partial(item);
+        this.local = local;
+        this.candidates = local.candidates(item).iterator();
+        this.compared = target;
+        if (!Files.isRegularFile(target) || Files.size(target) != item.bytes()) {
+            tryNextSource();
+        }
+    }
+
+    State state() {
+        return state;
+    }
+
+    /** {@return how many bytes of the file are present} */
+    long position() {
+        return state == State.COMPARING ? 0 : digest.bytes();
+    }
+
+    long bytes() {
+        return item.bytes();
+    }
+
+    int crc() {
+        return digest.crc();
+    }
+
+    /** A candidate is linked before it is hashed, so that the engine cannot delete it in between. */
+    private void tryNextSource() throws IOException {
+        digest = new ContentDigest();
+        Directories.delete(target);
+        while (candidates.hasNext()) {
+            compared = candidates.next();
+            try {
+                Directories.linkOrCopy(compared, target);
+                return;
+            } catch (NoSuchFileException e) {
+                LOG.debug("{} cannot be reused, because the store has deleted it", compared);
+            }
+        }
+        isResumed = Files.exists(partial) && Files.size(partial) <= item.bytes();
+        if (isResumed) {
+            state = State.RESUMING;
+        } else {
+            Files.write(partial, new byte[0]);
+            fetchRest();
+        }
+    }
+
+    /** Hashes the next few megabytes of a local file, in the states {@code COMPARING} and {@code RESUMING}. */
+    void readLocal() throws IOException {
+        if (digest.continueWith(state == State.COMPARING ? target : partial)) {
+            return;
+        } else if (state == State.RESUMING) {
+            fetchRest();
+            return;
+        }
+        Bytes hash = digest.finish();
+        local.hashed(compared, hash);
+        if (hash.equals(item.sha256())) {
+            state = State.COMPLETE;
+        } else {
+            tryNextSource();
+        }
+    }
+
+    /** Appends downloaded bytes, in the state {@code FETCHING}. Bytes after the end of the file are ignored. */
+    void write(byte[] source, int offset, int length) throws IOException {
+        int count = (int) Math.min(length, item.bytes() - digest.bytes());
+        try (FileOutputStream out = new FileOutputStream(partial.toFile(), true)) {
+            out.write(source, offset, count);
+            if (digest.bytes() % SYNC_BYTES + count >= SYNC_BYTES) {
+                out.getChannel().force(false);
+            }
+        }
+        digest.update(source, offset, count);
+        fetchRest();
+    }
+
+    private void fetchRest() throws IOException {
+        if (digest.bytes() < item.bytes()) {
+            state = State.FETCHING;
+        } else if (digest.finish().equals(item.sha256())) {
+            Files.move(partial, target);
+            state = State.COMPLETE;
+        } else {
+            Files.delete(partial);
+            state = State.CORRUPT;
+            if (isResumed) { // A power loss may have damaged the earlier part, so the sender is not to blame yet.
+                tryNextSource();
+            }
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package dev.multipaxos.runtime.store;
+
+import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.runtime.loop.InterruptFlag;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the queries of one replica on views, with a limit on their concurrency. Thread-safe. */
+public final class QueryRunner {
+
+    /**
+     * The call that waits for a query.
+     *
+     * @param <T> the result type
+     */
+    public record Receiver<T>(BooleanSupplier hasEnded, Consumer<T> onResult, Consumer<Throwable> onFailure) {}
+
+    private record Pending<T>(ViewQuery<T> query, Receiver<T> receiver) {}
+
+    /** Expired queries are purged only when at least this many queries wait. */
+    private static final int PURGE_MIN = 256;
+
+    /** A thread yields to other groups after it has run this replica's queries for this long. */
+    private static final long SHARE_NANOS = 1_000_000;
+
+    private final int runningMax;
+    private final Executor threads;
+    private final StoreLifecycle lifecycle;
+    private final Consumer<StoreFailedException> stopMember;
+    private final ArrayDeque<Pending<?>> waiting = new ArrayDeque<>(1); // guarded by this, like the next two fields
+    private int running;
+    private int purgeAt = PURGE_MIN;
+
+    public QueryRunner(
+            int runningMax, Executor threads, StoreLifecycle lifecycle, Consumer<StoreFailedException> stopMember) {
+        if (runningMax < 1) {
+            throw new IllegalArgumentException(
+                    "concurrentQueries() of the state machine returned " + runningMax + ", but must be at least 1");
+        }
+        this.runningMax = runningMax;
+        this.threads = threads;
+        this.lifecycle = lifecycle;
+        this.stopMember = stopMember;
+    }
+
+    /**
+     * Opens a view and queues its query. Apply thread only.
+     *
+     * @param mayAnswer returns whether the lease, if the read relies on one, is still held. The view fixes the result,
+     *     so the lease may expire while the query runs
+     * @return false if the read must be retried
+     */
+    public <T> boolean submit(Supplier<ViewQuery<T>> open, BooleanSupplier mayAnswer, Receiver<T> receiver) {
+        ViewQuery<T> query;
+        try {
+            query = open.get();
+        } catch (Throwable thrown) {
+            fail(receiver, thrown);
+            return true;
+        }
+        if (!mayAnswer.getAsBoolean() || !lifecycle.enter()) {
+            query.close();
+            return false;
+        }
+        takeExpired().forEach(this::release);
+        if (add(new Pending<>(query, receiver))) {
+            threads.execute(this::work);
+        }
+        return true;
+    }
+
+    /** An expired query no longer counts against the request budget, so its view must not wait for a slow query. */
+    private synchronized List<Pending<?>> takeExpired() {
+        if (waiting.size() < purgeAt) {
+            return List.of();
+        }
+        List<Pending<?>> expired = new ArrayList<>();
+        waiting.removeIf(pending -> pending.receiver().hasEnded().getAsBoolean() && expired.add(pending));
+        purgeAt = Math.max(PURGE_MIN, 2 * waiting.size());
+        return expired;
+    }
+
+    /** {@return whether the caller must start another worker} */
+    private synchronized boolean add(Pending<?> pending) {
+        waiting.add(pending);
+        if (running == runningMax) {
+            return false;
+        }
+        running++;
+        return true;
+    }
+
+    private synchronized @Nullable Pending<?> nextOrEnd() {
+        Pending<?> next = waiting.poll();
+        if (next == null) {
+            running--;
+            purgeAt = PURGE_MIN;
+        }
+        return next;
+    }
+
+    private void work() {
+        long begun = System.nanoTime();
+        for (Pending<?> next = nextOrEnd(); next != null; next = nextOrEnd()) {
+            run(next);
+            if (System.nanoTime() - begun > SHARE_NANOS) {
+                threads.execute(this::work);
+                return;
+            }
+        }
+    }
+
+    private <T> void run(Pending<T> pending) {
+        try {
+            if (!pending.receiver().hasEnded().getAsBoolean()) {
+                pending.receiver().onResult().accept(pending.query().query().get());
+            }
+        } catch (Throwable thrown) {
+            fail(pending.receiver(), thrown);
+        } finally {
+            InterruptFlag.clear();
+            release(pending);
+        }
+    }
+
+    private void fail(Receiver<?> receiver, Throwable thrown) {
+        if (StoreFailedException.unwrap(thrown) instanceof StoreFailedException failure) {
+            stopMember.accept(failure); // The stop ends the call, and a remote client retries on another member.
+        } else {
+            receiver.onFailure().accept(thrown);
+        }
+    }
+
+    private void release(Pending<?> pending) {
+        pending.query().close();
+        lifecycle.leave();
+    }
+}

@@ -1,0 +1,43 @@
+package dev.multipaxos.runtime.store;
+
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.runtime.loop.NodeLog;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import org.slf4j.Logger;
+
+/**
+ * Ensures that {@code writeTo} is called on a store's snapshot that has no {@code close} method. Such a snapshot can
+ * release its transaction or its files only in {@code writeTo}. Used by one thread at a time.
+ */
+public final class WrittenOnceSnapshot implements Snapshot, AutoCloseable {
+    private static final Logger LOG = NodeLog.of(WrittenOnceSnapshot.class);
+
+    private final Snapshot snapshot;
+    private boolean isWritten;
+
+    public WrittenOnceSnapshot(Snapshot snapshot) {
+        this.snapshot = snapshot;
+    }
+
+    @Override
+    public void writeTo(OutputStream out) throws IOException {
+        isWritten = true;
+        snapshot.writeTo(out);
+    }
+
+    @Override
+    public void close() {
+        if (isWritten) {
+            return;
+        }
+        try {
+            OutputStream closed = OutputStream.nullOutputStream();
+            closed.close();
+            writeTo(closed);
+        } catch (IOException | UncheckedIOException expected) {
+            LOG.debug("an abandoned snapshot has ended", expected);
+        }
+    }
+}

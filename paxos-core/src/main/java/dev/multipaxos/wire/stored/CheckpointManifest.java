@@ -1,0 +1,103 @@
+package dev.multipaxos.wire.stored;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.WireException;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The list of a checkpoint's files. In a snapshot, the manifest takes the place of the application's data. It is
+ * followed by the contents of the files, in order, and by {@link #TRAILER}.
+ */
+public record CheckpointManifest(List<Item> files) {
+
+    /** The end of a checkpoint. A receiver always fetches it, so the sender learns that the transfer is complete. */
+    public static final Bytes TRAILER = Bytes.utf8("PXCE");
+
+    private static final int MAGIC = 0x50584350; // PXCP
+    private static final int FORMAT = 1;
+    private static final int FILES_MAX = 1_000_000;
+    private static final int HASH_BYTES = 32;
+
+    /**
+     * One file.
+     *
+     * @param name the path within the checkpoint, with {@code /} as the separator
+     */
+    public record Item(String name, long bytes, Bytes sha256) {}
+
+    /** Writes the manifest, unless {@link #read} would reject it. */
+    public void writeTo(OutputStream target) throws IOException {
+        checkCount(files.size());
+        DataOutputStream out = new DataOutputStream(target);
+        out.writeInt(MAGIC);
+        out.writeInt(FORMAT);
+        out.writeInt(files.size());
+        for (Item file : files) {
+            out.writeUTF(checkName(file.name()));
+            out.writeLong(file.bytes());
+            out.write(file.sha256().toArray());
+        }
+    }
+
+    /**
+     * Reads an untrusted manifest, and no byte after it.
+     *
+     * @throws IOException if the stream fails or the manifest is invalid
+     */
+    public static CheckpointManifest read(InputStream source) throws IOException {
+        DataInputStream in = new DataInputStream(source);
+        if (in.readInt() != MAGIC) {
+            throw HeaderFields.bad("the snapshot is not a checkpoint: it was not written by a CheckpointStateMachine");
+        }
+        int format = in.readInt();
+        if (format != FORMAT) {
+            throw HeaderFields.bad(
+                    "the checkpoint has format " + format + ", but this version reads only format " + FORMAT);
+        }
+        Map<String, Item> files = new LinkedHashMap<>();
+        for (int left = checkCount(in.readInt()); left > 0; left--) {
+            String name = checkName(in.readUTF());
+            long bytes = HeaderFields.notNegative("the size of a file", in.readLong());
+            byte[] hash = new byte[HASH_BYTES];
+            in.readFully(hash);
+            if (files.put(name, new Item(name, bytes, Bytes.wrap(hash))) != null) {
+                throw HeaderFields.bad("the checkpoint lists " + name + " twice");
+            }
+        }
+        return new CheckpointManifest(List.copyOf(files.values()));
+    }
+
+    private static int checkCount(int count) throws WireException {
+        if (count < 0 || count > FILES_MAX) {
+            throw HeaderFields.bad("a checkpoint has " + count + " files, but the limit is " + FILES_MAX);
+        }
+        return count;
+    }
+
+    /** A name must stay within the checkpoint's directory on every operating system. */
+    private static String checkName(String name) throws WireException {
+        for (String part : name.split("/", -1)) {
+            if (part.isEmpty()
+                    || part.equals(".")
+                    || part.equals("..")
+                    || part.chars().anyMatch(c -> c < ' ' || c == '\\' || c == ':')) {
+                throw HeaderFields.bad("a checkpoint has an invalid file name: " + PeerText.oneLine(name));
+            }
+        }
+        return name;
+    }
+
+    /** {@return the size of the data after the manifest} */
+    public long contentBytes() {
+        return files.stream().mapToLong(Item::bytes).sum() + TRAILER.length();
+    }
+}

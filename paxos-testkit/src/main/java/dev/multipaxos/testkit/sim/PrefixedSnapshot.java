@@ -1,0 +1,21 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.runtime.store.Resources;
+import java.io.IOException;
+import java.io.OutputStream;
+
+/** A workload's snapshot, preceded by the simulator's own state. */
+record PrefixedSnapshot(Snapshot prefix, Snapshot captured) implements Snapshot, AutoCloseable {
+
+    @Override
+    public void writeTo(OutputStream out) throws IOException {
+        prefix.writeTo(out);
+        captured.writeTo(out);
+    }
+
+    @Override
+    public void close() {
+        Resources.closeSnapshot(captured);
+    }
+}

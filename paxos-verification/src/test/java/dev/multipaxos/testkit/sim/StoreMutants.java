@@ -1,0 +1,28 @@
+package dev.multipaxos.testkit.sim;
+
+import java.util.List;
+
+/** Bugs in the views and the life cycle of a state machine's own store. */
+final class StoreMutants {
+    private static final String QUERIES = "runtime.store.QueryRunnerTest.";
+
+    private StoreMutants() {}
+
+    static List<Mutant> all() {
+        return List.of(
+                Mutant.runtime(
+                                "store/QueryRunner",
+                                "VIEW_WITHOUT_LEASE",
+                                "a view that was opened after the lease had ended is read",
+                                "!mayAnswer.getAsBoolean() || ",
+                                "")
+                        .foundBy(QUERIES + "a_view_that_was_opened_without_the_lease_is_not_read"),
+                Mutant.runtime(
+                                "store/StoreLifecycle",
+                                "STORE_CLOSED_UNDER_VIEW",
+                                "a store is closed while a query reads it",
+                                "--users > 0",
+                                "--users > 0 && !isClosing")
+                        .foundBy(QUERIES + "the_store_is_closed_after_its_last_view"));
+    }
+}
