@@ -95,7 +95,8 @@ final class Diagnosis {
                     Reason.AWAITS_FOUNDERS,
                     "the " + noun + " is bootstrapping and needs more than half of the other initial members to be"
                             + " running; it is waiting for " + noun + "s " + awaited,
-                    "Start those " + noun + "s with the same list of members");
+                    "Start those " + noun
+                            + "s with the same list of members. After a restore, all need the same backup and --founding name");
         } else if (status.leader() == 0) {
             List<Integer> away = status.membership().members().stream()
                     .filter(Predicate.not(status.peers().connected()::contains))

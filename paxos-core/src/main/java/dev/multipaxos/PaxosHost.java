@@ -5,6 +5,7 @@ import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.runtime.host.catalog.GroupFounding;
 import dev.multipaxos.runtime.loop.JoinConfig;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
@@ -528,7 +529,7 @@ public final class PaxosHost implements AutoCloseable {
             }
             HostSettings settings = new HostSettings(
                     id,
-                    withoutZones(self.initialMembers()),
+                    GroupFounding.catalogMembers(self.initialMembers()),
                     joinConfig == null
                             ? null
                             : new JoinConfig(joinConfig.address(), Bytes.EMPTY, List.of(), joinConfig.seeds()),
@@ -546,13 +547,6 @@ public final class PaxosHost implements AutoCloseable {
                     zone(self),
                     isWitness);
             return new PaxosHost(settings, self.address());
-        }
-
-        /** The catalog's quorums count hosts, because a zone of two hosts could vote only while both are running. */
-        private static Membership withoutZones(Membership hosts) {
-            return Membership.of(hosts.members().stream()
-                    .map(host -> new Member(host.id(), host.address()))
-                    .toList());
         }
 
         private String zone(MemberIdentityConfig self) {

@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.wire.catalog.BackupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostEntry;
 import dev.multipaxos.wire.stored.LogPart;
 import dev.multipaxos.wire.stored.SnapshotCodec;
 import dev.multipaxos.wire.stored.SnapshotPart;
@@ -69,6 +70,7 @@ final class BackupScan {
     private Map<Integer, Long> behind = Map.of();
     private SnapshotPart.@Nullable Header catalog;
     private int lastNumber;
+    private final Map<Integer, HostEntry> hosts = new TreeMap<>();
     private long position;
     private boolean isInLog; // Whether the end of the full backup has been read.
     private boolean isConsistent;
@@ -127,6 +129,7 @@ final class BackupScan {
             return;
         }
         catalog = listing.at();
+        listing.changed().hosts().forEach(host -> hosts.put(host.id(), host));
         lastNumber = Math.max(lastNumber, listing.changed().lastNumber());
         for (int id : listing.removed()) {
             isConsistent &= groups.remove(id) == null;
@@ -199,6 +202,10 @@ final class BackupScan {
 
     SnapshotPart.Header catalog() {
         return Objects.requireNonNull(catalog);
+    }
+
+    Collection<HostEntry> hosts() {
+        return hosts.values();
     }
 
     int lastNumber() {

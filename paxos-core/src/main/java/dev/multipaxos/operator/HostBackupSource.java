@@ -7,6 +7,7 @@ import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.BackupEntry;
 import dev.multipaxos.wire.catalog.BackupEntryCodec;
 import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostEntry;
 import dev.multipaxos.wire.stored.LogPart;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -133,6 +135,11 @@ final class HostBackupSource implements HostSource {
     @Override
     public int lastNumber() {
         return scan.lastNumber();
+    }
+
+    @Override
+    public Collection<HostEntry> hosts() {
+        return scan.hosts();
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.catalog.BackupEntry;
 import dev.multipaxos.wire.catalog.CatalogCodec;
 import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostEntry;
 import dev.multipaxos.wire.stored.LogPart;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.ByteArrayInputStream;
@@ -57,6 +58,7 @@ final class HostCopier {
     private final GroupTransfer.Sink sink = new GroupSink();
     private final Semaphore responses = new Semaphore(0);
     private SnapshotPart.@Nullable Header listed; // The header of the last listing.
+    private List<HostEntry> listedHosts = List.of();
     private long listedMillis; // The time up to which an earlier copier has listed the groups.
     private boolean copiesGroups;
     private boolean startsWithSnapshots = true;
@@ -228,13 +230,18 @@ final class HostCopier {
         }
         SnapshotPart.Header at = replica.header();
         boolean hasNewHosts = listed != null && !Objects.equals(listed.register(), at.register());
+        List<HostEntry> roles = List.copyOf(replica.catalog().hosts());
+        boolean hasNewRoles = listed == null || !roles.equals(listedHosts);
+        listedHosts = roles;
         if (listed == null
                 || hasNewHosts
+                || hasNewRoles
                 || !listed.levels().equals(at.levels())
                 || !changed.isEmpty()
                 || !removed.isEmpty()) {
             listed = at;
-            CatalogCodec.State state = new CatalogCodec.State(replica.lastNumber(), List.of(), changed, true);
+            CatalogCodec.State state =
+                    new CatalogCodec.State(replica.lastNumber(), hasNewRoles ? roles : List.of(), changed, true);
             out.add(new BackupEntry.Listing(at, state, removed, unknownSinceMillis));
         }
         if (hasNewHosts) {

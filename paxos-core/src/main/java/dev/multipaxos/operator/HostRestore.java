@@ -1,5 +1,6 @@
 package dev.multipaxos.operator;
 
+import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.operator.HostSource.Group;
 import dev.multipaxos.operator.RestoredGroup.State;
@@ -10,6 +11,7 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostEntry;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -124,7 +126,14 @@ final class HostRestore implements RestorePlan {
 
     @Override
     public Membership oldMembership() {
-        return new RestoredMembership(source.founding(), source.catalog().register()).membership();
+        Membership hosts =
+                new RestoredMembership(source.founding(), source.catalog().register()).membership();
+        Map<Integer, String> zones = source.hosts().stream().collect(Collectors.toMap(HostEntry::id, HostEntry::zone));
+        List<Member> zoned = hosts.members().stream()
+                .map(host -> new Member(host.id(), "", zones.getOrDefault(host.id(), "")))
+                .toList();
+        // A membership has zones for all members or for none.
+        return zoned.stream().anyMatch(host -> host.zone().isEmpty()) ? hosts : Membership.of(zoned);
     }
 
     private List<Group> restored() {
@@ -143,7 +152,7 @@ final class HostRestore implements RestorePlan {
             throw new IOException(storage + " does not implement trimGroups, which a host requires");
         }
         List<Group> restored = restored();
-        RestoredCatalog catalog = new RestoredCatalog(source, oldMembership(), target.config(), restored);
+        RestoredCatalog catalog = new RestoredCatalog(source, oldMembership(), target.membership(), restored);
         OfflineJournal journal = OfflineJournal.forWriting(storage);
         BootstrapConfig record = target.open(
                 journal.catalog(),

@@ -3,10 +3,12 @@ package dev.multipaxos.operator;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostEntry;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,9 @@ interface HostSource extends Closeable {
 
     /** {@return the highest number that the old cluster is known to have given to a group or a placement} */
     int lastNumber();
+
+    /** {@return the hosts that have announced themselves to the old catalog} */
+    Collection<HostEntry> hosts();
 
     /** {@return the groups, in ascending order of id} */
     List<Group> groups();

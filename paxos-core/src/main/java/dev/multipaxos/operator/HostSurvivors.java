@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -181,6 +182,11 @@ final class HostSurvivors implements HostSource {
     @Override
     public int lastNumber() {
         return best.catalog().lastNumber();
+    }
+
+    @Override
+    public Collection<HostEntry> hosts() {
+        return best.catalog().catalog().hosts();
     }
 
     @Override

@@ -48,10 +48,11 @@ public final class PlacementChanges {
      * Cancels the move of a group.
      *
      * @param group the group's name
+     * @return whether a move was cancelled; false if the group was not moving, or has completed its move
      * @throws IOException if the thread is interrupted
      */
-    public void cancelMove(String group) throws IOException {
-        run(HostTask.CANCEL_MOVE, Operator.checkName(group), 0, 0);
+    public boolean cancelMove(String group) throws IOException {
+        return run(HostTask.CANCEL_MOVE, Operator.checkName(group), 0, 0).slot() != 0;
     }
 
     /**
@@ -96,11 +97,11 @@ public final class PlacementChanges {
         run(HostTask.CREATE_SEEDED, create.name(), 0, 0, CatalogCodec.encode(create));
     }
 
-    private void run(HostTask task, String group, int host, int number) throws IOException {
-        run(task, group, host, number, Bytes.EMPTY);
+    private Operated run(HostTask task, String group, int host, int number) throws IOException {
+        return run(task, group, host, number, Bytes.EMPTY);
     }
 
-    private void run(HostTask task, String group, int host, int number, Bytes body) throws IOException {
+    private Operated run(HostTask task, String group, int host, int number, Bytes body) throws IOException {
         ClusterSurvey survey = probe.survey(id -> false, false);
         if (!probe.isCatalog()) {
             throw new PaxosException.NotExecuted("the members are standalone nodes, not hosts");
@@ -131,6 +132,7 @@ public final class PlacementChanges {
         } else if (response.status() != Status.OK) {
             throw new PaxosException.NotExecuted(MemberRequests.reason(response));
         }
+        return response;
     }
 
     private static PaxosException unknown(String why) {

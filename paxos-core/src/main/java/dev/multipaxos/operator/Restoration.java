@@ -5,6 +5,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.host.catalog.GroupFounding;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.spi.DurableStorage;
@@ -364,8 +365,12 @@ public final class Restoration implements AutoCloseable {
      */
     public void restore(int node, Membership membership, String founding, DurableStorage storage) throws IOException {
         requireUsable();
-        RestorePlan.Target target =
-                new RestorePlan.Target(node, config(node, membership, founding), founding.strip(), keepsSessions);
+        RestorePlan.Target target = new RestorePlan.Target(
+                node,
+                membership,
+                config(node, isOfHosts() ? GroupFounding.catalogMembers(membership) : membership, founding),
+                founding.strip(),
+                keepsSessions);
         Bytes stored = storage.foundingRecord();
         if (stored == null || stored.length() > 0) {
             throw new IOException(storage + (stored == null ? " cannot report whether it is empty" : " is not empty")

@@ -18,7 +18,7 @@ interface RestorePlan extends Closeable {
      *
      * @param founding the name that the operator has given to the new cluster
      */
-    record Target(int node, BootstrapConfig config, String founding, boolean keepsSessions) {
+    record Target(int node, Membership membership, BootstrapConfig config, String founding, boolean keepsSessions) {
 
         /** Opens an empty storage for this member, and returns its complete bootstrap configuration. */
         BootstrapConfig open(DurableStorage storage, BootstrapConfig.Origin origin) throws IOException {

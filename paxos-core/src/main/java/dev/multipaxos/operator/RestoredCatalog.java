@@ -7,7 +7,6 @@ import dev.multipaxos.operator.HostSource.Group;
 import dev.multipaxos.runtime.journal.HistoryWriter;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.wire.BootstrapConfig;
-import dev.multipaxos.wire.BootstrapConfig.Founder;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.catalog.CatalogCodec;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -32,16 +31,16 @@ import java.util.stream.Collectors;
  */
 final class RestoredCatalog {
     private final SnapshotPart.Header old;
-    private final List<Founder> hosts;
+    private final List<Member> hosts;
     private final Map<Integer, Integer> load = new HashMap<>(); // The number of replicas, by host.
     private final Map<Integer, GroupEntry> entries = new LinkedHashMap<>(); // By the id in the old cluster.
     private int lastNumber;
 
-    RestoredCatalog(HostSource source, Membership oldHosts, BootstrapConfig config, List<Group> groups) {
+    RestoredCatalog(HostSource source, Membership oldHosts, Membership newHosts, List<Group> groups) {
         this.old = source.catalog();
-        this.hosts = config.members();
+        this.hosts = newHosts.members();
         this.lastNumber = source.lastNumber();
-        Map<Integer, String> zones = hosts.stream().collect(Collectors.toMap(Founder::node, Founder::zone));
+        Map<Integer, String> zones = hosts.stream().collect(Collectors.toMap(Member::id, Member::zone));
         boolean isSame = zones.equals(oldHosts.members().stream().collect(Collectors.toMap(Member::id, Member::zone)));
         for (Group group : groups) {
             GroupEntry was = group.entry();
@@ -56,18 +55,18 @@ final class RestoredCatalog {
     }
 
     private List<Integer> place(int replicas) {
-        List<Founder> chosen = new ArrayList<>();
+        List<Member> chosen = new ArrayList<>();
         while (chosen.size() < Math.min(replicas, hosts.size())) {
             chosen.add(hosts.stream()
                     .filter(host -> !chosen.contains(host))
-                    .min(Comparator.comparingLong((Founder host) -> chosen.stream()
+                    .min(Comparator.comparingLong((Member host) -> chosen.stream()
                                     .filter(other -> other.zone().equals(host.zone()))
                                     .count())
-                            .thenComparingInt(host -> load.getOrDefault(host.node(), 0))
-                            .thenComparingInt(Founder::node))
+                            .thenComparingInt(host -> load.getOrDefault(host.id(), 0))
+                            .thenComparingInt(Member::id))
                     .orElseThrow());
         }
-        return chosen.stream().map(Founder::node).sorted().toList();
+        return chosen.stream().map(Member::id).sorted().toList();
     }
 
     /** {@return the group's entry in the new catalog} */

@@ -107,8 +107,9 @@ record GroupTable(List<Row> rows, boolean isComplete) {
 
         String line() {
             return PeerText.quoted(info.name()) + "  " + info.type() + "  hosts " + info.hosts()
-                    + (info.moving() ? ", moving" : "")
-                    + (leader() == 0 ? "" : "  leader " + leader()) + "  slot " + chosenUpTo()
+                    + (info.moving() ? ", moving to these hosts" : "")
+                    + (leader() == 0 ? "" : "  leader " + leader()) + "  slot "
+                    + (replicas.isEmpty() ? "unknown" : String.valueOf(chosenUpTo()))
                     + (lag() > 0 ? ", lag " + lag() : "")
                     + (problems().isEmpty() ? "" : "  " + String.join("; ", problems()));
         }

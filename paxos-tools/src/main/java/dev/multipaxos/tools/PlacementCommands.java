@@ -125,8 +125,10 @@ final class PlacementCommands {
         @Override
         String change(Target target, PlacementChanges changes) throws IOException {
             String group = target.requireGroup("cancel");
-            changes.cancelMove(group);
-            return "group " + PeerText.quoted(group) + " is not moving";
+            return changes.cancelMove(group)
+                    ? "the move of group " + PeerText.quoted(group) + " is cancelled"
+                    : "nothing was cancelled: group " + PeerText.quoted(group)
+                            + " was not moving, or has completed its move";
         }
     }
 

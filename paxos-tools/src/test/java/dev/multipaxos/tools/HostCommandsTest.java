@@ -224,7 +224,7 @@ class HostCommandsTest {
         assertThat(eventually(out -> out.contains("leads") && !out.contains("not settled"), "members", "--group", "g4")
                         .lines())
                 .hasSize(2);
-        succeed("members", "cancel", "--group", "g4");
+        assertThat(succeed("members", "cancel", "--group", "g4")).contains("nothing was cancelled");
         succeed("members", "spread");
 
         hosts.add(builder(4)

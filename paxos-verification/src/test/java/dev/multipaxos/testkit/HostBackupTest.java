@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
+import dev.multipaxos.Member;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosGroup;
 import dev.multipaxos.fixtures.Cluster;
@@ -26,6 +27,7 @@ import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -241,6 +243,42 @@ class HostBackupTest {
                     .filteredOn(group -> group.name().equals("shared"))
                     .extracting(RestoredGroup::state)
                     .containsExactly(State.UNCONFIRMED);
+        }
+    }
+
+    @Test
+    void the_zones_of_hosts_survive_a_restore_and_a_recovery() throws IOException {
+        String[] zones = {"east=1,2", "west=3"};
+        old.stopAll();
+        old.zones = zones;
+        old.startAll();
+        create(COUNTER, "a", 1);
+        Cluster.await(() -> backedUpZones().equals(List.of("east", "east", "west")));
+        old.stopAll();
+        try (Restoration recovery =
+                Restoration.ofSurvivingHosts(List.of(old.storage(1), old.storage(2), old.storage(3)))) {
+            assertThat(recovery.oldMembership().zones()).containsExactly("east", "west");
+        }
+
+        try (NewHosts fresh = new NewHosts(directory.resolve("new"), 1, 2, 3)) {
+            fresh.zones = zones;
+            assertThat(fresh.restore(Restoration.ofBackup(file)).sums()).isEqualTo(Map.of("a", 1L));
+            fresh.stop(3); // The catalog's quorums count hosts, not zones.
+            assertThat(fresh.get(1).remove("a")).succeedsWithin(Cluster.LONG);
+        }
+    }
+
+    private List<String> backedUpZones() {
+        try {
+            Files.deleteIfExists(file);
+            operator.backUp(old.addresses(), file, BackupOptions.defaults());
+            try (Restoration restoration = Restoration.ofBackup(file)) {
+                return restoration.oldMembership().members().stream()
+                        .map(Member::zone)
+                        .toList();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

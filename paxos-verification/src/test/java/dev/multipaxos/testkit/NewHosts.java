@@ -61,6 +61,7 @@ final class NewHosts implements AutoCloseable {
     }
 
     Retention retention = Retention.defaults();
+    String[] zones = {};
 
     private final Path directory;
     private final Map<Integer, String> addresses = new TreeMap<>();
@@ -80,8 +81,9 @@ final class NewHosts implements AutoCloseable {
 
     Membership membership() {
         return Membership.of(addresses.entrySet().stream()
-                .map(host -> new Member(host.getKey(), host.getValue()))
-                .toList());
+                        .map(host -> new Member(host.getKey(), host.getValue()))
+                        .toList())
+                .withZones(zones);
     }
 
     Path directory(int id) {

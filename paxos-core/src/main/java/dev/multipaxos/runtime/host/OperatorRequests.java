@@ -421,7 +421,9 @@ final class OperatorRequests {
         }
         return change.handle((result, failure) -> {
                     if (failure == null) {
-                        return new Operated(id, Status.OK, "");
+                        // The slot field reports whether a cancellation has taken effect.
+                        return new Operated(
+                                id, Status.OK, result instanceof Boolean done && done ? 1 : 0, 0, 0, Bytes.EMPTY);
                     }
                     boolean isRefused = failure instanceof PaxosException known && !known.mayHaveBeenApplied();
                     return new Operated(

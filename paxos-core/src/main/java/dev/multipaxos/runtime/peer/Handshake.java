@@ -396,7 +396,8 @@ public final class Handshake {
         } else if (client.cluster() != 0 && client.cluster() != identity.cluster()) {
             return "the client expects cluster " + hex(client.cluster())
                     + ", the cluster of the first member that it contacted; this is cluster " + hex(identity.cluster())
-                    + ". Either the members were started with different lists, quorums or limits, or the"
+                    + ". If the cluster was restored or recreated, create a new client. Otherwise"
+                    + " the members were started with different lists, quorums or limits, or the"
                     + " client lists members of two clusters";
         } else if (client.group() != identity.group()
                 && !(client.acceptsHosts() && identity.group() == BootstrapConfig.CATALOG)) {

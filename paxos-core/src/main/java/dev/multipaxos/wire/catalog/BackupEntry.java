@@ -15,7 +15,7 @@ public sealed interface BackupEntry {
      * Changes the list of groups.
      *
      * @param at the catalog's slot, log time, feature levels and membership after the change
-     * @param changed the groups that were added or changed
+     * @param changed the groups that were added or changed, and all hosts if any host has changed
      * @param removed the ids of the groups that were removed
      * @param unknownSinceMillis 0 if the change happened at the log time in {@code at}. Otherwise the entry combines
      *     changes that happened at unknown moments between this time and the log time

@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.host.catalog;
 
+import dev.multipaxos.Member;
+import dev.multipaxos.Membership;
 import dev.multipaxos.core.Quorums;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -36,5 +38,12 @@ public final class GroupFounding {
                 entry.founders().stream()
                         .map(founder -> new BootstrapConfig.Founder(founder, address))
                         .toList());
+    }
+
+    /** The catalog's quorums count hosts, because a zone of two hosts could vote only while both are running. */
+    public static Membership catalogMembers(Membership hosts) {
+        return Membership.of(hosts.members().stream()
+                .map(host -> new Member(host.id(), host.address()))
+                .toList());
     }
 }

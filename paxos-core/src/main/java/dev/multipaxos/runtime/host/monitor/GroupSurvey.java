@@ -133,7 +133,9 @@ public final class GroupSurvey {
             return;
         }
         // One group that never opens must not keep the host from becoming ready.
-        boolean isOverdue = group.ageSeconds() >= OPEN_SECONDS;
+        // While the initial hosts wait for each other, no group may open, and that is reported as its own problem.
+        boolean isOverdue = group.ageSeconds() >= OPEN_SECONDS
+                && catalog.membership().awaitedFounders().isEmpty();
         flag(group.isRecovered() && !isOverdue, Reason.GROUPS_OPENING, 0, group);
         flag(isOverdue && !group.status().moving(), Reason.GROUPS_HANGING, group.ageSeconds(), group);
     }

@@ -73,6 +73,8 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     private int tries;
 
+    private boolean isUnconfirmed;
+    private long unconfirmedSinceNanos;
     private long sentNanos;
     private volatile boolean unwanted;
 
@@ -150,6 +152,15 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         sentNanos = nowNanos;
     }
 
+    /** {@return for how long no member has confirmed this watch's result} The time counts from the first check. */
+    long unconfirmedNanos(long nowNanos) {
+        if (!isUnconfirmed) {
+            isUnconfirmed = true;
+            unconfirmedSinceNanos = nowNanos;
+        }
+        return nowNanos - unconfirmedSinceNanos;
+    }
+
     /** Restarts the timeout of the current attempt, because the member is still working on it. */
     void markRunning(long nowNanos) {
         sentNanos = nowNanos;
@@ -189,6 +200,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
      * then not counted as a retry.
      */
     void resetTries() {
+        isUnconfirmed = false;
         tries = 0;
     }
 

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Opens a client's connections on its event loop, and provides the clock and the timeouts for them. */
 public final class Connector {
     private final ClientSettings settings;
+    private final StaleWatchWarning staleWatches = new StaleWatchWarning();
     private final EventLoops loops;
     private final EventLoop loop;
     private final Resolver resolver;
@@ -65,5 +66,9 @@ public final class Connector {
                     }
                 })
                 .connect(address);
+    }
+
+    StaleWatchWarning staleWatches() {
+        return staleWatches;
     }
 }

@@ -212,6 +212,9 @@ public final class GroupClient {
 
     private boolean expire(ClientCall<?> call, long now, Route route) {
         if (!call.isOver(now)) {
+            if (call.isWatch()) {
+                connector.staleWatches().check(call, route, now);
+            }
             return false;
         }
         PaxosException refusal = call.isCommand() ? commands.refusal() : null;

@@ -1,0 +1,28 @@
+package dev.multipaxos.transport.netty.client;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns that watches get no responses, at most once a minute per client. A watch has no deadline, so a process that
+ * only watches would not otherwise notice that the cluster rejects it. Owned by the client's event loop.
+ */
+final class StaleWatchWarning {
+    private static final Logger LOG = LoggerFactory.getLogger(StaleWatchWarning.class);
+    private static final long STALE_NANOS = 30_000_000_000L;
+
+    private boolean hasWarned;
+    private long warnedNanos;
+
+    void check(ClientCall<?> watch, Route route, long nowNanos) {
+        long nanos = watch.unconfirmedNanos(nowNanos);
+        if (nanos >= STALE_NANOS && (!hasWarned || nowNanos - warnedNanos >= 2 * STALE_NANOS)) {
+            hasWarned = true;
+            warnedNanos = nowNanos;
+            LOG.warn(
+                    "a watch has had no response for {} s, so its last result may be stale; the client keeps retrying. Last error: {}",
+                    nanos / 1_000_000_000,
+                    route.lastError());
+        }
+    }
+}
