@@ -36,7 +36,7 @@ final class MemberProcess {
     private final Path output;
     private int requests;
 
-    /** Starts a member. Member 1 bootstraps the cluster from the database {@code old}, and the others join it. */
+    /** Starts a member. It bootstraps a cluster from the database {@code old} if that exists, and otherwise joins. */
     MemberProcess(Path directory, int id, List<String> addresses, int stateMiB) throws IOException {
         output = Files.createTempFile(directory, "member-" + id + "-", ".out");
         // A killed process leaves its copy of the native library in the temporary directory.
@@ -70,13 +70,14 @@ final class MemberProcess {
         int id = Integer.parseInt(args[1]);
         RocksStore store = RocksStore.at(directory.resolve("store-" + id))
                 .withFamilyOptions((family, options) -> scale(options, Long.parseLong(args[4])));
-        Table table = new Table(id == 1 ? store.importFrom(directory.resolve("old")) : store);
+        boolean bootstraps = Files.exists(directory.resolve("old"));
+        Table table = new Table(bootstraps ? store.importFrom(directory.resolve("old")) : store);
         var builder = PaxosNode.builder(table, Codec.utf8(), Codec.utf8())
                 .storage(FileStorage.at(directory.resolve("journal-" + id)).withSegmentBytes(1 << 20))
                 .transport(NettyTransport.tcp())
                 .timing(Timing.defaults().withCallDeadline(PATIENCE))
                 .retention(Retention.defaults().withSnapshotEveryBytes(2 << 20).withKeepBytes(0));
-        try (var node = (id == 1
+        try (var node = (bootstraps
                         ? builder.member(1, Membership.of("1=" + args[2]))
                         : builder.join(new Member(id, args[2]), args[3]))
                 .start()) {

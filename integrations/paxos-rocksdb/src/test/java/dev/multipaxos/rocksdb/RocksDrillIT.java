@@ -75,6 +75,8 @@ class RocksDrillIT {
         String original = createDatabase(ROWS);
         assertThat(start(1).query("summary")).isEqualTo(original);
         Directories.delete(directory.resolve("old"));
+        member(1).kill();
+        start(1);
         CompletableFuture<Long> load = CompletableFuture.supplyAsync(this::load, work -> new Thread(work).start());
         start(2);
         client.members().add(2).future().join();
