@@ -32,7 +32,7 @@ final class Migrator {
     private static final int EXCERPT_STATEMENTS = 8;
 
     /**
-     * The table {@code paxos_migration}, as far as one migration needs it.
+     * The result of looking up one migration in the table {@code paxos_migration}.
      *
      * @param stored the migration, if it has been applied
      * @param isEmpty whether no migration at all has been applied

@@ -155,7 +155,7 @@ public final class SqlClient implements AutoCloseable {
 
     /**
      * {@return the number of times that this client has retried a transaction because of a conflict} Batches conflict
-     * only during a rolling upgrade from a version that certified them.
+     * only during a rolling upgrade from a version that checked them for conflicts at commit.
      */
     public long conflicts() {
         return certified.conflicts();

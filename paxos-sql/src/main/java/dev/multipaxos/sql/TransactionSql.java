@@ -68,7 +68,8 @@ final class TransactionSql implements Sql {
                 .setMessage("expected one integer, but found " + found + " (" + SqlText.shown(sql) + ")")
                 .build();
         if (ParsedStatement.of(sql).kind().writes()) {
-            fatal = failure; // The caller may catch the exception, but the statement's changes remain.
+            // Forbid the commit: the caller may catch the exception, but the statement's changes remain.
+            fatal = failure;
         }
         throw Conversions.exception(failure);
     }

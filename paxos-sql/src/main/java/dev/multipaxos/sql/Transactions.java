@@ -77,7 +77,8 @@ final class Transactions {
             try {
                 result = sql.run(transaction);
             } catch (Exception e) {
-                // The exception may stem from what the function has read, so it counts only if that was committed.
+                // The exception may stem from what the function has read. Rethrow it only if those reads saw committed
+                // state, and otherwise run the function again.
                 if (confirmsReads(session, e) && !sql.hasConflict()) {
                     throw e;
                 }
@@ -102,7 +103,7 @@ final class Transactions {
         }
     }
 
-    /** {@return false if the transaction must run again} */
+    /** Runs a commit or rollback, and returns false if the transaction must run again because of a conflict. */
     private static boolean ends(Runnable end) {
         try {
             end.run();
@@ -137,7 +138,10 @@ final class Transactions {
                 .orElse(null);
     }
 
-    /** The cast is unchecked, but the exception is one that the transaction's function has thrown. */
+    /**
+     * Returns the result, or rethrows the exception. The cast is unchecked, but the exception is one that the
+     * transaction's function has thrown.
+     */
     @SuppressWarnings({"unchecked", "NullAway"}) // A non-nullable result is null only if the transaction threw.
     private static <T extends @Nullable Object, X extends Throwable> T outcome(Rehearsed<T> ended) throws X {
         if (ended.thrown() != null) {

@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * with the real clock and time zone here, although it forbids both when a row is written. Logs of earlier versions
  * contain such statements.
  *
- * <p>The rows are tested at the time of the log, which is the result that members got when they applied the command
- * without delay. If the log cannot reproduce the expression, the result of the successful trial run stands.
+ * <p>The rows are tested with the command's log timestamp as the current time, which gives the result that members got
+ * when they applied the command without delay. If the log cannot reproduce the expression, the result of the successful
+ * speculative run before the proposal stands.
  */
 final class AddedCheck {
     private final SqlText statement;
@@ -48,7 +49,7 @@ final class AddedCheck {
         return null;
     }
 
-    /** {@return whether a row violates the constraint at the time of the log} */
+    /** {@return whether a row violates the constraint, with the log timestamp as the current time} */
     boolean isViolated(Connection connection, Instant logTime) throws SQLException {
         if (check.irreproduciblePart() != null) {
             return false;

@@ -60,7 +60,10 @@ final class Certification {
         return write(slot, schema, commit.getStepsList());
     }
 
-    /** Runs before the first write, because each write changes the rows that later steps would be compared with. */
+    /**
+     * Describes the transaction's first conflict, or returns null. This must run before the first write, because each
+     * write changes the rows that later steps would be compared with.
+     */
     private @Nullable String findConflict(Schema schema, Commit commit) throws SQLException {
         for (int table : commit.getReliedOnList()) {
             if (lastChanges.of(schema.tables().get(table)) > commit.getBaseSlot()) {
@@ -96,7 +99,7 @@ final class Certification {
         }
     }
 
-    /** Validates a command. A member's trial run never produces an invalid command, but a custom client might. */
+    /** Validates a command. A member's speculative run never produces an invalid command, but a custom client might. */
     private static @Nullable String problem(Schema schema, Commit commit) {
         int tables = schema.tables().size();
         for (int table : commit.getReliedOnList()) {
@@ -136,7 +139,8 @@ final class Certification {
     }
 
     private Answer write(long slot, Schema schema, List<Step> steps) throws SQLException {
-        // A single-row write is atomic by itself, but a failed cascade may not be.
+        // Use a savepoint for several writes or a cascading delete. A single-row write is atomic by itself, but a
+        // failed cascade may not be.
         boolean several = steps.size() > 1
                 || steps.stream()
                         .anyMatch(step -> step.getDeleted()

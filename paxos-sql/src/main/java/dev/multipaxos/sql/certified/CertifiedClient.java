@@ -69,7 +69,7 @@ public final class CertifiedClient {
         return answer.hasRehearsed() ? answer.getRehearsed().getResults(0) : null;
     }
 
-    /** Asks without statements, because they may exceed the size that format 1 allows. */
+    /** Checks for the upgrade with an empty request, because the real statements may exceed format 1's size limit. */
     private boolean isUpgraded(Consistency consistency) {
         return Futures.await(ask(consistency, List.of(), true)).getUpgraded();
     }

@@ -94,7 +94,7 @@ public final class CertifiedDatabase {
         return answer;
     }
 
-    /** Stores what the slot has changed in memory. */
+    /** Stores the in-memory record of which tables this slot has changed. */
     public void endSlot() throws SQLException {
         lastChanges.store(own);
     }
@@ -155,7 +155,7 @@ public final class CertifiedDatabase {
         }
     }
 
-    /** SQLite has rolled back already after an interrupt, a full disk or an I/O error. */
+    /** Rolls back, unless SQLite has already done so after an interrupt, a full disk or an I/O error. */
     private void rollBack() throws SQLException {
         try {
             workLimit.unlimit();

@@ -95,7 +95,7 @@ final class CheckExpression {
         }
     }
 
-    /** SQLite also accepts a quoted function name. */
+    /** {@return whether the token begins a call of one of the functions} SQLite also accepts a quoted function name. */
     private boolean isCall(int index, Set<String> functions) {
         Token token = tokens.get(index);
         return token.isName() && tokens.get(index + 1).isOther("(") && functions.contains(lowerCase(token));

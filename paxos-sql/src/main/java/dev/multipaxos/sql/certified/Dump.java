@@ -78,8 +78,8 @@ public final class Dump {
     }
 
     /**
-     * Checks the schema rather than the existence of SQLite's sequence table, which remains after the last
-     * AUTOINCREMENT table is dropped.
+     * {@return whether any table uses AUTOINCREMENT} This checks the schema rather than the existence of SQLite's
+     * sequence table, which remains after the last AUTOINCREMENT table is dropped.
      */
     private static boolean hasSequence(Schema schema) {
         return schema.tables().stream().anyMatch(Table::isSequenced);
@@ -111,7 +111,7 @@ public final class Dump {
             readRows(in, connection, table.insert());
         }
         if (hasSequence(schema)) {
-            // Inserting the rows has already populated it.
+            // Clear sqlite_sequence first: inserting the rows has already populated it.
             Connections.run(connection, "DELETE FROM " + Schema.SEQUENCE);
             readRows(in, connection, "INSERT INTO " + Schema.SEQUENCE + "(name, seq) VALUES(?,?)");
         }

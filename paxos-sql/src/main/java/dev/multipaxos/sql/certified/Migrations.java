@@ -156,7 +156,8 @@ final class Migrations {
             if (!Connections.isDeterministic(e)) {
                 throw e;
             }
-            check.addUnchecked(statements.connection()); // SQLite has used this member's clock
+            // Add the constraint untested: SQLite's test used this member's clock, so its failure does not count.
+            check.addUnchecked(statements.connection());
         }
     }
 

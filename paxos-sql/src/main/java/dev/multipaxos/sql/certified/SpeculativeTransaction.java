@@ -37,7 +37,8 @@ public final class SpeculativeTransaction {
     private final Set<Integer> reliedOn = new HashSet<>();
 
     private boolean over;
-    private @Nullable String failure; // SQLite may have taken back more than the statement
+    // A failure that is recorded here ends the transaction: SQLite may have rolled back more than the statement.
+    private @Nullable String failure;
 
     /**
      * Starts a trial run.
@@ -119,7 +120,8 @@ public final class SpeculativeTransaction {
             return caller.apply(outcome);
         } catch (SqlException e) {
             if (changeCapture.count() > reported) {
-                failure = e.getMessage(); // The caller may catch the exception, but the statement's changes remain.
+                // Forbid the commit: the caller may catch the exception, but the statement's changes remain.
+                failure = e.getMessage();
             }
             throw e;
         } catch (SQLException e) {
@@ -133,7 +135,10 @@ public final class SpeculativeTransaction {
         }
     }
 
-    /** A cached statement keeps its text, its last arguments and the names of its columns in the heap. */
+    /**
+     * {@return whether a statement is small enough to cache} A cached statement keeps its text, its last arguments and
+     * the names of its columns in the heap.
+     */
     private static boolean isSmall(Outcome outcome, List<Cell> arguments) {
         long size = outcome.sql().length();
         for (Cell argument : arguments) {

@@ -65,7 +65,7 @@ record Table(
     }
 
     String insert() {
-        // A constraint's own conflict resolution, such as ON CONFLICT REPLACE, was already applied in the trial run.
+        // OR ABORT overrides a clause such as ON CONFLICT REPLACE, which the trial run has already applied.
         return "INSERT OR ABORT INTO " + quoted() + "(" + list(columns) + ") VALUES(" + "?,".repeat(columns.size() - 1)
                 + "?)";
     }

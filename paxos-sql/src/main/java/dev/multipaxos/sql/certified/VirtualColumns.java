@@ -45,7 +45,7 @@ final class VirtualColumns {
                     if (!Connections.isStatementError(e)) {
                         throw e;
                     }
-                    // A constraint or a stored column uses this column, so it has been computed for every row.
+                    // Keep the column: a constraint or stored column uses it, so it has been computed for every row.
                 }
             }
             return Schema.definition(scratch, table);

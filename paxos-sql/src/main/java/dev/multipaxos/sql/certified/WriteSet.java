@@ -47,9 +47,9 @@ final class WriteSet {
     }
 
     /**
-     * {@return the tables in which a cascade must not meet rows that the transaction has not seen} A recursive cascade
-     * fails beyond a depth, and its depth depends on the order of the rowids. That order differs between members unless
-     * the rowid is the key.
+     * {@return the tables that must stay unchanged until the commit, so that a cascading delete reaches only rows that
+     * the transaction has seen} A recursive cascade fails beyond SQLite's depth limit, and its depth depends on the
+     * order of the rowids. That order differs between members unless the rowid is the key.
      */
     private static List<Integer> unorderedCascades(Schema schema, Table table) {
         List<Table> reached =

@@ -16,20 +16,24 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the temporary triggers that report the keys of a table's changed rows. Reporting a key too many is harmless,
- * because the row's final image is read afterwards. Keys are therefore reported before the change wherever they are
- * known, so that no RAISE in another trigger can skip the report. SQLite runs temporary triggers before all others.
+ * Builds the temporary triggers that report the keys of a table's changed rows. Reporting the key of an unchanged row
+ * is harmless, because the row's final image (its stored values) is read afterwards. Keys are therefore reported before
+ * the change wherever they are known, so that no RAISE in another trigger can skip the report. SQLite runs temporary
+ * triggers before all others.
  *
  * <p>REPLACE deletes rows without running triggers, so a BEFORE trigger looks for the rows that conflict with the new
  * one. That search can miss a row if a unique index has an expression or a generated column: the trigger does not know
  * an automatic rowid, and its values have no affinity. For such a table, each version of a row is also copied to a
- * temporary table. Applying those versions deletes the same rows again.
+ * temporary table. Members apply those versions with REPLACE, which deletes the same rows as on the leader.
  */
 final class CaptureTriggers {
-    /** The function that takes a table id and a rowid. */
+    /** The SQL function that reports a changed row. Its arguments are a table id and a rowid. */
     static final String MARK_ROWID = ParsedStatement.RESERVED + "mark";
 
-    /** The function that takes a table id, whether the key is complete, and the next values of the key. */
+    /**
+     * The SQL function that reports a changed row of a WITHOUT ROWID table. A long key needs several calls. The
+     * arguments are a table id, whether this call completes the key, and the next values of the key.
+     */
     static final String MARK_KEY = ParsedStatement.RESERVED + "mark_key";
 
     private static final int VALUES_PER_CALL = 96; // Older versions of SQLite accept 100 arguments.
@@ -73,7 +77,8 @@ final class CaptureTriggers {
         String copyNew = versions == null
                 ? ""
                 : "INSERT INTO " + versions + " VALUES(new." + String.join(",new.", shape.columns()) + ");";
-        // A foreign key action can stop the statement after REPLACE has deleted the row with the same key.
+        // Report conflicting rows before the insert: a foreign key action can stop the statement after REPLACE has
+        // deleted the row with the same key.
         add(triggers, "BEFORE INSERT", markSameRowid() + replaced);
         add(triggers, "AFTER INSERT", markNew + copyNew);
         add(triggers, "BEFORE DELETE", markOld);
@@ -88,7 +93,8 @@ final class CaptureTriggers {
             }
         } else {
             add(triggers, "BEFORE UPDATE", markOld + markNew + replaced);
-            add(triggers, "AFTER UPDATE", markNew + copyNew); // REPLACE may have substituted a default for NULL.
+            // Report the new key again: REPLACE may have substituted a default for NULL.
+            add(triggers, "AFTER UPDATE", markNew + copyNew);
         }
         return triggers;
     }
@@ -126,7 +132,7 @@ final class CaptureTriggers {
      * rows without running delete triggers.
      */
     private String markReplacedRows() throws SQLException {
-        // A table named "new" would hide the new row.
+        // Alias a table named "new", which would otherwise hide the trigger's new row.
         String from = " FROM " + shape.qualified() + (shape.name().equalsIgnoreCase("new") ? " AS paxos_row" : "");
         StringBuilder body = new StringBuilder();
         for (Row index : statements.rows(
@@ -162,7 +168,7 @@ final class CaptureTriggers {
         if (text == null || text.where().isEmpty()) {
             return TableShape.and(conditions);
         }
-        // The expressions of a partial index may fail for a row that is not in it.
+        // Test the partial index's condition first: its expressions may fail for a row that is not in the index.
         String applies = "EXISTS(SELECT 1 FROM (SELECT " + newRow + ") WHERE " + text.where() + "\n)";
         boolean hasExpression = conditions.stream().anyMatch(condition -> condition.startsWith("("));
         return (hasExpression ? applies + " AND " : "") + "(" + text.where() + "\n) AND " + TableShape.and(conditions);
@@ -180,7 +186,8 @@ final class CaptureTriggers {
                     .flatMap(text -> text.tokens().stream())
                     .toList();
             if (tokens.size() == 1 && tokens.get(0).kind() != SqlText.Kind.OTHER && !isValueKeyword(tokens.get(0))) {
-                fallback = "'" + tokens.get(0).text().replace("'", "''") + "'"; // A name is a string here.
+                // Quote the name: in a DEFAULT clause, SQLite reads a lone name as a string.
+                fallback = "'" + tokens.get(0).text().replace("'", "''") + "'";
             }
             boolean usable = !tokens.isEmpty() && !ParsedStatement.isVolatile(new SqlText(fallback, tokens));
             values.put(column.getCells(0).getText(), usable ? "coalesce(" + value + ",(" + fallback + "\n))" : value);

@@ -28,7 +28,7 @@ final class ChangeTracker {
     private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
     private static final long BYTES_TO_FLUSH = 1 << 20;
     private static final int ROWID_BYTES = 16; // allows for the growth of the array
-    private static final int KEY_BYTES = 120; // the objects around an encoded key
+    private static final int KEY_BYTES = 120; // the heap overhead of an encoded key
 
     private final StatementCache statements;
     private final List<Tracked> byId = new ArrayList<>();
@@ -41,7 +41,7 @@ final class ChangeTracker {
         final TableShape shape;
         final Map<String, String> triggers;
         final boolean isSequenced;
-        final @Nullable String versions; // see CaptureTriggers
+        final @Nullable String versions; // the temporary table of row versions; see CaptureTriggers
         long[] rowids = new long[0];
         int rowidCount;
         Set<ByteString> keys = Set.of();

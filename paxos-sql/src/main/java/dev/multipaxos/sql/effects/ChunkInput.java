@@ -12,7 +12,7 @@ import java.sql.SQLException;
 /** Reads the effects of a large batch: its stored chunks, one at a time, and then the bytes in the batch itself. */
 final class ChunkInput extends InputStream {
 
-    /** This member's database has failed, in contrast to the batch being malformed. */
+    /** Reports a failure of this member's database. An {@link IOException} would mean that the batch is malformed. */
     static final class ReadFailed extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

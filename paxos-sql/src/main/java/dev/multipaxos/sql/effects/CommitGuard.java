@@ -29,7 +29,8 @@ final class CommitGuard implements AutoCloseable {
             Connections.run(blocker, "BEGIN");
             Connections.run(blocker, "SELECT count(*) FROM paxos_guard");
             guarded.run("BEGIN IMMEDIATE");
-            checkDeferredKeys(); // This proves that the guard works, while there is nothing to commit.
+            // Test that the guard blocks COMMIT, while there is still nothing to commit.
+            checkDeferredKeys();
             guarded.run("ROLLBACK");
         } catch (SQLException | RuntimeException e) {
             blocker.close();

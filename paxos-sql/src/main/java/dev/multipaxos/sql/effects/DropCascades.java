@@ -5,9 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The tables whose rows a transaction has changed by dropping their parent. A table rebuild with foreign keys on would
- * silently lose those rows, so it is refused. A child is identified by its rowid in {@code sqlite_schema}, which a
- * rename keeps. Positions are sizes of the {@link EffectLog}.
+ * Tracks the child tables whose rows a DROP TABLE of their parent has changed through a foreign key action. A table
+ * rebuild with foreign keys on would silently lose those rows, so the commit is refused unless the child is dropped
+ * too. A child is identified by its rowid in {@code sqlite_schema}, which a rename keeps. Positions are byte offsets in
+ * the {@link EffectLog}.
  */
 final class DropCascades {
     private static final long NEVER = Long.MAX_VALUE;
@@ -60,7 +61,7 @@ final class DropCascades {
     /**
      * Checks a transaction that is about to commit.
      *
-     * @throws SqlFailure if a changed child remains
+     * @throws SqlFailure if a changed child table has not been dropped
      */
     void check() {
         for (Cascade cascade : cascades) {

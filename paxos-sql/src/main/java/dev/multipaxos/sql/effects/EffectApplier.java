@@ -33,7 +33,10 @@ import org.slf4j.LoggerFactory;
 public final class EffectApplier {
     private static final Logger LOG = LoggerFactory.getLogger(EffectApplier.class);
 
-    /** How long a receipt is kept, in log time. This is far longer than any caller retries. */
+    /**
+     * How long a receipt (the response stored for retries) is kept, measured by the timestamps in the log. This is far
+     * longer than any caller retries.
+     */
     private static final long RECEIPT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final Set<String> SCHEMA_VERBS = Set.of("CREATE", "ALTER", "DROP", "ANALYZE", "REINDEX");
@@ -71,7 +74,7 @@ public final class EffectApplier {
         return changed;
     }
 
-    /** Stores a chunk whose base is the current batch. */
+    /** Stores a chunk (a part of a large batch) that was executed on top of the last applied batch. */
     public void store(Chunk chunk) throws SQLException {
         String sql = "REPLACE INTO paxos_chunk VALUES(?,?,?)";
         statements.run(
@@ -83,14 +86,15 @@ public final class EffectApplier {
     }
 
     /**
-     * Applies a batch whose base is the current batch.
+     * Applies a batch that was executed on top of the last applied batch.
      *
      * @param aloneInTransaction whether nothing else has been written in the open transaction
-     * @return null; or why every member rejects the batch, which no leader can have produced
+     * @return null on success; otherwise why every member rejects the batch. No leader produces such a batch
      * @throws SQLException if this member's database fails; the node must stop
      */
     public @Nullable String apply(Batch next, long logMillis, boolean aloneInTransaction) throws SQLException {
-        if (!aloneInTransaction) { // A savepoint makes SQLite copy every page that changes.
+        // Use a savepoint only if earlier writes must survive a rejection: it makes SQLite copy every changed page.
+        if (!aloneInTransaction) {
             statements.run("SAVEPOINT paxos_batch");
         }
         String problem = tryApply(next, logMillis);
@@ -109,7 +113,7 @@ public final class EffectApplier {
             if (aloneInTransaction) {
                 statements.run("BEGIN IMMEDIATE");
             }
-            hidesTriggers = true; // forces the reload
+            hidesTriggers = true; // This makes useStoredSchema reload the schema.
             useStoredSchema();
         }
         if (!aloneInTransaction) {
@@ -224,7 +228,9 @@ public final class EffectApplier {
         return parsed.isEmpty() ? "" : parsed.get(0).verb();
     }
 
-    /** Prepares for a schema change, which must see the triggers. */
+    /**
+     * Restores the hidden triggers, which a schema change must see, and clears the caches that depend on the schema.
+     */
     private void useStoredSchema() throws SQLException {
         if (hidesTriggers) {
             editor.reload();
@@ -237,7 +243,8 @@ public final class EffectApplier {
     }
 
     private void replaceSequences(String json) throws SQLException {
-        // In format 1, the empty table could remain on some members after the last AUTOINCREMENT table was dropped.
+        // Skip an empty list if this member has no sqlite_sequence. In format 1, that table could remain, empty, on
+        // only some members after the last AUTOINCREMENT table was dropped.
         if (!json.equals("[]") || new Catalog(statements).hasSequences()) {
             statements.run("DELETE FROM main.sqlite_sequence");
             statements.run(

@@ -28,7 +28,8 @@ public final class EffectLog implements AutoCloseable {
     private int bufferBytes;
 
     public EffectLog(Path directory) {
-        this.overflowFile = directory.resolve("effects.tmp"); // One batch exists at a time.
+        // A fixed name is enough, because only one batch exists at a time.
+        this.overflowFile = directory.resolve("effects.tmp");
     }
 
     public long size() {
@@ -42,7 +43,8 @@ public final class EffectLog implements AutoCloseable {
      */
     public void append(Effect effect) {
         int bytes = CodedOutputStream.computeMessageSizeNoTag(effect);
-        boolean mayFail = !effect.hasReceipt() && !effect.hasSequences(); // These follow a finished transaction.
+        // Receipts and sequences bypass the size limit and the file: their transaction has finished, and must not fail.
+        boolean mayFail = !effect.hasReceipt() && !effect.hasSequences();
         if (mayFail && size() + bytes > SqlLimits.EFFECT_BYTES) {
             throw new SqlFailure(
                     Failure.Kind.TOO_LARGE,

@@ -73,7 +73,8 @@ public final class FormatUpgrade {
             }
             return;
         }
-        statements.runOnce("PRAGMA writable_schema=ON"); // SQLite does not drop the table under its own name.
+        // Rename sqlite_sequence first, because SQLite refuses to drop it under its own name.
+        statements.runOnce("PRAGMA writable_schema=ON");
         statements.runOnce("UPDATE main.sqlite_schema SET name = 'paxos_unused', tbl_name = 'paxos_unused',"
                 + " sql = 'CREATE TABLE paxos_unused(name,seq)' WHERE name = 'sqlite_sequence'");
         new SchemaEditor(statements).reload();

@@ -49,7 +49,7 @@ public final class RecordedTransaction {
     /**
      * Begins a transaction.
      *
-     * @param migration the migration that the transaction records; null if it is none
+     * @param migration the migration that the transaction records; null for an ordinary transaction
      */
     public RecordedTransaction(Workspace workspace, EffectLog log, Settings settings, @Nullable Migrate migration)
             throws SQLException {
@@ -84,7 +84,7 @@ public final class RecordedTransaction {
     /**
      * Executes a statement.
      *
-     * @param rows is charged for the returned rows
+     * @param rows limits the size of the returned rows
      * @param interrupted is polled while the statement runs, and stops it
      * @throws SqlFailure if the statement fails
      * @throws SQLException if the workspace fails
@@ -157,7 +157,9 @@ public final class RecordedTransaction {
             }
         } catch (SQLException e) {
             throw failure(e, statement);
-        } catch (SqlFailure e) { // SQLite keeps the changes of a statement whose rows are not read to the end.
+        } catch (SqlFailure e) {
+            // Roll the transaction back if a write has started: SQLite keeps the changes of a statement whose rows are
+            // not read to the end.
             throw started && kind.writes() ? e.rolledBack() : e;
         } finally {
             workspace.interruptWhen(() -> false);
@@ -257,7 +259,8 @@ public final class RecordedTransaction {
         Catalog before = workspace.catalog();
         if (parsed.kind() == Kind.DROP_TABLE && !workspace.settings().getForeignKeysOff()) {
             workspace.track(); // Dropping a table runs the foreign key actions of its children.
-            if (before.hasFailClause()) { // The table may remain, without the rows that were deleted until then.
+            // Mark all rows as changed: FAIL can stop the DROP and leave the table with some rows deleted.
+            if (before.hasFailClause()) {
                 tracker.markAll(before, parsed.name());
             }
         } else if (parsed.kind() == Kind.ALTER || parsed.kind() == Kind.DROP_COLUMN) {
@@ -313,7 +316,7 @@ public final class RecordedTransaction {
     }
 
     /**
-     * Completes the effects.
+     * Checks that the transaction can commit, appends its remaining effects, and releases its savepoint.
      *
      * @throws SqlFailure if the transaction cannot commit
      */

@@ -57,7 +57,7 @@ final class SchemaChange {
                     + " are reserved for the library: rename '" + entry.table() + "'");
         }
         if (entry.isApplicationTable() || (entry.type().equals("index") && !entry.isOfSqlite())) {
-            // A table whose triggers cannot be created would make every later write fail.
+            // Test that the table's capture triggers can be created; otherwise every later write would fail.
             StatementCache statements = workspace.statements();
             for (Map.Entry<String, String> trigger : CaptureTriggers.of(
                             statements, new TableShape(statements, entry.table()), Integer.MAX_VALUE)
@@ -73,7 +73,7 @@ final class SchemaChange {
             return; // SQLite creates it together with the table.
         }
         log.append(Effect.newBuilder().setStatement(entry.sql()).build());
-        if (entry.isApplicationTable()) { // CREATE TABLE AS has filled it.
+        if (entry.isApplicationTable()) { // Replicate any rows that CREATE TABLE AS has inserted.
             StatementCache statements = workspace.statements();
             Prepared rows = statements.get(new TableShape(statements, entry.name()).selectAll());
             try {

@@ -17,9 +17,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Makes the hidden rowids of a table equal on all members, because format 1 let them differ. The rows are rewritten
- * while the connection sees only a plain table with the same stored columns, so no foreign key, constraint or generated
- * column can interfere. The indexes are rebuilt afterwards.
+ * Makes the hidden rowids of a table (those without an INTEGER PRIMARY KEY alias) equal on all members, because format
+ * 1 let them differ. The rows are rewritten while the connection sees only a plain table with the same stored columns,
+ * so no foreign key, constraint or generated column can interfere. The indexes are rebuilt afterwards.
  */
 final class TableRewriter {
     private final StatementCache statements;
@@ -63,7 +63,8 @@ final class TableRewriter {
                 + " ORDER BY " + String.join(",", keyOrder.values()));
         String layout = "(" + plainColumns() + ")";
         if (foldedNames.containsAll(List.of("rowid", "_rowid_", "oid"))) {
-            replaceRows(layout, "WHERE false"); // Dropping an empty table runs no foreign key action.
+            // Empty the table first, so that dropping it runs no foreign key action.
+            replaceRows(layout, "WHERE false");
             recreateWithoutRowid();
             layout = "(" + plainColumns() + ", PRIMARY KEY" + plainKey() + ") WITHOUT ROWID";
         }
@@ -114,7 +115,8 @@ final class TableRewriter {
         statements.runOnce("DROP TABLE " + qualified);
         SqlText table =
                 SqlText.statements(definitions.get(0).getCells(0).getText()).get(0);
-        SqlText.Token last = table.tokens().get(table.tokens().size() - 1); // A comment may follow it.
+        // Cut the definition at its last token: a trailing SQL comment could swallow the appended clause.
+        SqlText.Token last = table.tokens().get(table.tokens().size() - 1);
         statements.runOnce(
                 table.text().substring(0, last.offset()) + (last.isOther(")") ? ")" : "STRICT,") + " WITHOUT ROWID");
         for (Row index : definitions.subList(1, definitions.size())) {

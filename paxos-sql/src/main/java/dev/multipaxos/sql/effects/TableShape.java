@@ -15,7 +15,10 @@ import java.util.stream.IntStream;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
-/** How the rows of a table are addressed and copied. The leader and all members derive the same shape. */
+/**
+ * Describes a table's key and row image (the stored columns, with the rowid if there is one), and builds the SQL that
+ * reads, writes and deletes its rows. The leader and all members derive the same shape.
+ */
 final class TableShape {
     private static final List<String> ROWID_NAMES = List.of("rowid", "_rowid_", "oid");
 
@@ -33,7 +36,7 @@ final class TableShape {
     /**
      * Reads the shape of a table.
      *
-     * @throws SQLException of SQLite's generic kind if the table does not exist or its rows cannot be addressed
+     * @throws SQLException with the code SQLITE_ERROR if the table does not exist or its rows cannot be addressed
      */
     TableShape(StatementCache statements, String name) throws SQLException {
         this.name = name;

@@ -107,7 +107,10 @@ public final class Workspace implements AutoCloseable {
         return catalog().isVolatile();
     }
 
-    /** {@return the receipt of a caller's latest transaction, unless that precedes the given one; otherwise null} */
+    /**
+     * {@return the receipt (the response stored for retries) of a caller's latest transaction; null if there is none,
+     * or if it is older than the given transaction}
+     */
     public @Nullable Receipt receipt(long caller, long transaction) throws SQLException {
         Row row = statements
                 .get("SELECT number, response FROM paxos_receipt WHERE caller = ? AND number >= ?")
@@ -164,8 +167,8 @@ public final class Workspace implements AutoCloseable {
     }
 
     /**
-     * Gives changes() the caller's value, if the statement may use it. The function cannot simply be replaced, because
-     * inside a trigger it counts the trigger's own statements.
+     * Makes changes() return the count of the caller's last write, if the statement may use that value. The function
+     * cannot simply be replaced, because inside a trigger it counts the trigger's own statements.
      */
     void restoreChanges(ParsedStatement statement) throws SQLException {
         if ((statement.kind() == ParsedStatement.Kind.DROP_TABLE // This sets the value only in some cases.

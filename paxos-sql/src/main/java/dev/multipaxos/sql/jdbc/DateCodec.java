@@ -150,7 +150,7 @@ final class DateCodec {
         }
     }
 
-    /** Both parsers would silently turn 31 February into another date. */
+    /** Rejects a date such as 31 February, which both the ISO and the pattern parser would silently change. */
     private static void checkDateExists(Cell cell) throws SQLException {
         Matcher date = ISO_DATE.matcher(cell.getText());
         try {

@@ -126,7 +126,8 @@ final class Execution {
         try {
             return session.executeAll(requests);
         } catch (PaxosException e) {
-            if (mayCommit && !e.mayHaveBeenApplied()) { // The exception describes only the last of several requests.
+            // Report an unknown outcome: the exception covers only the last request; earlier ones may have committed.
+            if (mayCommit && !e.mayHaveBeenApplied()) {
                 throw new PaxosException.OutcomeUnknown("some of the " + requests.size()
                         + " statements may have committed before this failure: " + e.getMessage());
             }

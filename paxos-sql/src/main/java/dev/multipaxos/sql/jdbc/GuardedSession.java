@@ -113,7 +113,7 @@ final class GuardedSession {
         });
     }
 
-    /** Checks that the cluster responds. A session of its own keeps a late response away from this one. */
+    /** Checks that the cluster responds. It uses a separate session, so a late response cannot affect this one. */
     void ping(int timeoutSeconds) throws TimeoutException {
         TimedCalls.run(TimeUnit.SECONDS.toMillis(timeoutSeconds), () -> {
             try (Session other = settings.openSession(sessions)) {

@@ -144,7 +144,7 @@ public final class JdbcSettings {
             String name = equals < 0 ? pair : pair.substring(0, equals);
             boolean isKnown = known.contains(name) || IGNORED.contains(name);
             if (!isKnown) {
-                // Text that follows a password may be the rest of that password.
+                // Do not show an unknown name that follows a password: it may be the rest of that password.
                 String which = isSecret(previous)
                         ? "the setting after " + previous + " (write & in a value as %26)"
                         : "the setting '" + name.replaceFirst("(?s)[^\\w.-].*", "…") + "'";
@@ -247,7 +247,7 @@ public final class JdbcSettings {
     }
 
     private SQLException malformed(String name, String expected) {
-        // After a wrong separator, the value includes the settings that follow, which may be passwords.
+        // Hide the text after '=': with a wrong separator, the value includes later settings, which may be passwords.
         String shown = values.getOrDefault(name, "").replaceFirst("(?s)=.*", "=…");
         return invalid("the setting " + name + " is '" + shown + "', but must be " + expected);
     }

@@ -41,7 +41,8 @@ final class KeyColumns {
                     request.names().stream().map(name -> quoted(unquoted(name))).collect(Collectors.joining(", ")));
         }
         Table table = table(part.table());
-        if (table == null) { // The statement fails, unless an earlier one in the same call creates the table.
+        if (table == null) {
+            // The table does not exist, so the statement fails unless an earlier one in the same call creates it.
             return request.indexes().isEmpty() ? part.withReturning("rowid") : part.sql();
         }
         List<String> columns = new ArrayList<>();

@@ -30,7 +30,7 @@ final class MemoryBlob implements Blob {
         return Math.min(size, bytes().length);
     }
 
-    /** {@return the offset of a position, which counts from 1, if that many units follow it} */
+    /** Converts a 1-based position to an offset, and checks that {@code count} bytes or characters exist from there. */
     static int offset(long position, long count, int size) throws SQLException {
         if (position < 1 || count < 0 || count > size - (position - 1)) {
             throw SqlErrors.of(

@@ -208,7 +208,8 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
     @Override
     public @Nullable Timestamp getTimestamp(int column, @Nullable Calendar calendar) throws SQLException {
         Cell cell = cell(column);
-        return dates.toTimestamp(cell, cell.hasReal() ? null : calendar); // sqlite-jdbc also ignores it here.
+        // Ignore the calendar for a REAL value, as sqlite-jdbc does.
+        return dates.toTimestamp(cell, cell.hasReal() ? null : calendar);
     }
 
     @Override

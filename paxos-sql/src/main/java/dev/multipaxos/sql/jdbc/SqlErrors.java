@@ -49,7 +49,8 @@ public final class SqlErrors {
     private static String state(Failure failure, SQLiteErrorCode code) {
         return switch (failure.getKind()) {
             case CONSTRAINT -> constraintState(code);
-            case REFUSED -> "0AS01"; // HikariCP closes the connection on 0A000, which hides the message.
+            // Avoid the standard 0A000: HikariCP would close the connection, which hides the message.
+            case REFUSED -> "0AS01";
             case CONFLICT, LOCK_TIMEOUT -> "40001";
             case IDLE -> "40000";
             case TIMEOUT -> "HYT00";
@@ -128,7 +129,7 @@ public final class SqlErrors {
                 : String.valueOf(cause.getMessage()).contains("denied by the authorizer");
     }
 
-    /** The exception is not transient, because frameworks retry transient failures. */
+    /** Reports an unknown outcome as a non-transient exception, because frameworks retry transient failures. */
     static SQLException outcomeUnknown(String message, Throwable cause) {
         return create(message + ". Check whether the changes were committed before you retry", "08007", 0, cause);
     }

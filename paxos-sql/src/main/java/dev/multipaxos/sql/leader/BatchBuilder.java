@@ -24,13 +24,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Grants the write lock to one transaction after the other, and collects them in a batch. Guarded by the sequencer's
- * mutex.
+ * Grants the write lock to one transaction at a time, and collects the finished transactions in a batch, which is
+ * replicated as a unit. Guarded by the sequencer's mutex.
+ *
+ * <p>{@link Step} defines steps and the response {@code LOST}. {@link StepRunner} explains when a transaction shares a
+ * batch and when it is suspended.
  */
 final class BatchBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(BatchBuilder.class);
 
-    /** How long transactions that have asked to commit wait for the next step of one that shares their batch. */
+    /**
+     * How long the lock holder may be idle while earlier transactions of its batch wait to commit. The holder is then
+     * suspended, so that the batch can be proposed.
+     */
     private static final long SHARED_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /** The transaction that holds the lock. */
@@ -51,8 +57,8 @@ final class BatchBuilder {
      * Creates a builder.
      *
      * @param preempted whether the running transaction must give up the database
-     * @param isLastBatch finds out from a quorum whether no later batch has been chosen
-     * @param complete receives each batch that has transactions
+     * @param isLastBatch checks with a linearizable read that a batch is still the latest chosen (committed) one
+     * @param complete receives each closed batch that has a finished transaction, to propose it
      */
     BatchBuilder(
             Path directory,
@@ -83,12 +89,16 @@ final class BatchBuilder {
         return holder != null && holder.transaction().caller() == step.write.getCaller();
     }
 
-    /** Attaches a step to its transaction, or responds to it. */
+    /**
+     * Attaches a step to the transaction that it continues, or queues a new transaction for a first step. A step that
+     * is stale, is out of sequence or abandons its transaction gets its response immediately.
+     */
     void accept(Step step) {
         Write write = step.write;
         Transaction known = queue.of(write.getCaller());
         if (known != null && known.number() > write.getTransaction()) {
-            step.respond(Step.LOST); // The caller has moved on.
+            // Reject a stale step: the caller has already begun a later transaction.
+            step.respond(Step.LOST);
             return;
         }
         boolean continues = known != null
@@ -111,9 +121,10 @@ final class BatchBuilder {
     }
 
     /**
-     * Does the next piece of work.
+     * Does one unit of work: grants the lock, runs the holder's next step, evicts an idle holder, or closes the batch.
      *
-     * @param own the step of the calling thread, which takes on only short work of others; null to take on any work
+     * @param own the step that the calling application thread waits for; null on the sequencer's thread, which does any
+     *     work. An application thread runs another caller's step only in a shared batch, where its time is limited
      * @return false if there is nothing to do now
      */
     boolean advance(Path file, @Nullable Step own) {
@@ -130,7 +141,8 @@ final class BatchBuilder {
                 begin(next, file);
             }
         } catch (SQLException | RuntimeException | OutOfMemoryError | StackOverflowError e) {
-            // Nothing has been committed, so the member continues with a new connection.
+            // Fail the transaction, and discard the batch and its connection. Nothing has been committed, so the member
+            // can continue with a new connection.
             LOG.warn("cannot execute a transaction on {}", file, e);
             String why = e instanceof SQLException error ? Connections.saysBriefly(error) : e.toString();
             if (next != null && next.equals(queue.of(next.caller()))) {
@@ -159,7 +171,8 @@ final class BatchBuilder {
         } else if (shares && idleNanos > SHARED_IDLE_NANOS) {
             suspend(current);
         } else if (idleNanos > timeouts.idle().toNanos()) {
-            // A transaction that has only read can continue later if its results are still the same.
+            // Roll the idle holder back. If it has only read, respond with LOST instead of an error: its caller can
+            // replay it later, and continue if the results are still the same.
             abort(transaction, current.runner().recorded().hasWritten() ? idle() : Step.LOST);
         } else {
             return false;
@@ -232,7 +245,8 @@ final class BatchBuilder {
         try {
             if (!transaction.history.isComplete()
                     || current.runner().run(transaction.history.replay(), null).hasFailure()) {
-                abort(transaction, Step.LOST); // The caller's own replay reports the conflict.
+                // Respond with LOST: the caller then replays the transaction itself, which reports any conflict.
+                abort(transaction, Step.LOST);
             }
         } catch (StepRunner.Suspended e) {
             abort(transaction, Step.LOST);
@@ -268,14 +282,20 @@ final class BatchBuilder {
         }
     }
 
-    /** The caller may act on an error without ever committing, so a deposed leader must not report one. */
+    /**
+     * Sends a statement's failure only after confirming that the batch builds on the latest chosen batch, and sends
+     * LOST otherwise. The caller may act on an error without ever committing, so a deposed leader must not report one.
+     */
     private void respondIfCurrent(Step step, Response failure) {
         CompletableFuture<?> unused = isLastBatch
                 .apply(Objects.requireNonNull(batch).base)
                 .whenComplete((isLast, error) -> step.respond(error == null && isLast ? failure : Step.LOST));
     }
 
-    /** The caller does not learn of a replay after a suspension, so every rowid must stay the same in that replay. */
+    /**
+     * Adds a step's statements and results to the history that the leader replays after a suspension. Every rowid is
+     * marked as seen: the caller does not learn of that replay, so the replay must produce the same rowids.
+     */
     private static void remember(Transaction transaction, Write write, Response.Builder response) {
         int executed = 0;
         int replayed = 0;
@@ -303,7 +323,8 @@ final class BatchBuilder {
             }
         }
         if (current.transaction().first.hasMigration()) {
-            response.clearResults(); // A script's results would only fill the receipt.
+            // Drop a migration's results: they would enlarge the receipt (the response stored for retries).
+            response.clearResults();
         }
         if (!commits) {
             recorded.abort();
@@ -323,7 +344,8 @@ final class BatchBuilder {
         if (current.runner().shares()) {
             queue.suspend(current.transaction());
         } else {
-            queue.end(current.transaction(), Step.LOST); // It was preempted.
+            // The transaction was preempted, and the leader has no history to replay, so the caller must retry.
+            queue.end(current.transaction(), Step.LOST);
         }
         close();
     }
@@ -358,7 +380,7 @@ final class BatchBuilder {
         }
     }
 
-    /** Closes the connection. The callers of the open batch send their transactions again. */
+    /** Drops the open batch and closes the connection. The batch's callers get LOST, and resend their transactions. */
     void discard() {
         if (holder != null) {
             queue.end(holder.transaction(), Step.LOST);

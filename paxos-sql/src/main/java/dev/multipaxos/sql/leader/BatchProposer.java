@@ -38,7 +38,7 @@ final class BatchProposer {
 
     /** {@return a future that completes when the transactions have their responses} */
     CompletableFuture<?> propose(OpenBatch batch) {
-        // Applying a batch takes about as long as executing it.
+        // Extend the deadline in proportion to the execution time: applying a batch takes about as long.
         Duration deadline = cluster.link().callDeadline().plusNanos(4 * (System.nanoTime() - batch.startNanos));
         CompletableFuture<Answer> answer = new CompletableFuture<>();
         Runnable send = () -> {
@@ -141,7 +141,12 @@ final class BatchProposer {
         return new SqlFailure(kind, message).rolledBack().toResponse();
     }
 
-    /** Gives a batch with one transaction to a client of format 1, and returns whether the client will propose it. */
+    /**
+     * Returns a batch with one transaction to a client of command format 1 (the older protocol), which proposes the
+     * batch itself.
+     *
+     * @return whether the client has received a batch to propose
+     */
     boolean handOver(OpenBatch batch) {
         OpenBatch.Finished only = batch.finished.get(0);
         try (EffectLog log = batch.log) {

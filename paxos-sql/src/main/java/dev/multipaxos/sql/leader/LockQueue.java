@@ -52,7 +52,7 @@ final class LockQueue {
         waiting.remove();
     }
 
-    /** Gives a suspended transaction the first place. */
+    /** Puts a suspended transaction at the head of the queue. */
     void suspend(Transaction transaction) {
         transaction.wasSuspended = true;
         waiting.addFirst(transaction);
@@ -77,13 +77,16 @@ final class LockQueue {
         }
     }
 
-    /** {@return the response to a step of a transaction that is not here} */
+    /**
+     * {@return the response to a step whose transaction neither holds the lock nor waits for it} This is the failure
+     * that ended the transaction if that is still recorded, and otherwise LOST.
+     */
     Response responseToUnknown(Write write) {
         Ended known = ended.get(write.getCaller());
         return known != null && known.transaction() == write.getTransaction() ? known.response() : Step.LOST;
     }
 
-    /** Makes the callers of all waiting transactions go to the leader. */
+    /** Ends all waiting transactions with LOST, so that their callers retry on the current leader. */
     void clear() {
         while (!waiting.isEmpty()) {
             end(waiting.peek(), Step.LOST);

@@ -21,7 +21,7 @@ final class OpenBatch {
     /** No transaction joins a batch after this time, counted from the first request to commit. */
     private static final long JOIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** A transaction that has joined is suspended after this time, counted likewise. */
+    /** A transaction that is still running this long after the batch's first request to commit is suspended. */
     private static final long SHARE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final int JOIN_BYTES = 256 << 10;
@@ -38,7 +38,7 @@ final class OpenBatch {
     private final boolean foreignKeysOff;
     private final Set<Long> callers = new HashSet<>();
     private long firstFinishNanos;
-    private boolean closed; // to further transactions
+    private boolean closed; // whether the batch refuses further transactions
     private String sequences;
     private boolean shipsSequences;
 
@@ -92,7 +92,10 @@ final class OpenBatch {
         }
     }
 
-    /** Adds the response to a transaction's last step. */
+    /**
+     * Records a finished transaction, whose response is held until the batch is chosen. If the step asks for a commit
+     * or its outcome, this also appends a receipt (the response stored for retries), except for a client of format 1.
+     */
     void add(Transaction transaction, Step step, Response response) {
         Write write = step.write;
         if (finished.isEmpty()) {
@@ -112,7 +115,8 @@ final class OpenBatch {
     }
 
     /**
-     * Appends the last effects. Applying rows changes sqlite_sequence in its own way, so the leader's state follows.
+     * Ends the batch with the leader's copy of sqlite_sequence, if needed. Applying the rows can change that table
+     * differently than executing the statements did, so members overwrite it with this copy.
      */
     void seal() {
         if (shipsSequences) {

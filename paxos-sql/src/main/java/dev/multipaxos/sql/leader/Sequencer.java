@@ -19,11 +19,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Executes the cluster's transactions while this member leads, and keeps one batch in flight at a time. Safety does not
- * depend on leadership: a batch takes effect only on top of the batch that it names.
+ * depend on leadership: a batch takes effect only if its base, the batch that it was executed on top of, is still the
+ * last applied one.
  *
  * <p>The work is done under one mutex, by the thread {@code paxos-sql-leader} or by a local caller that would otherwise
- * wait. SQLite has one writer, so the apply thread takes the database over for each slot that writes. It finds an open
- * batch only if another member's batch was chosen, and then discards it.
+ * wait. SQLite has one writer, so the apply thread takes the database over for each slot that writes. The apply thread
+ * finds an open batch only if another member's batch was chosen (committed), and then discards the open one.
  */
 public final class Sequencer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Sequencer.class);
@@ -79,7 +80,7 @@ public final class Sequencer implements AutoCloseable {
     }
 
     /**
-     * Hands over a step.
+     * Queues a step for execution.
      *
      * @param mayWork whether the calling thread may execute it, which saves two thread switches
      */
@@ -184,7 +185,10 @@ public final class Sequencer implements AutoCloseable {
         return applying || closed || !Objects.requireNonNull(cluster).link().isLeader();
     }
 
-    /** {@return whether transactions can be executed now} If not, this starts the work that is missing. */
+    /**
+     * {@return whether transactions can be executed now} If necessary, this starts a prerequisite: catching up with the
+     * batches of earlier leaders, or the upgrade to command format 2.
+     */
     private boolean mayExecute(Cluster node) {
         if (applying || closed || !inFlight.isDone()) {
             return false;
@@ -205,11 +209,13 @@ public final class Sequencer implements AutoCloseable {
         return current.batch() != handedOverBase || System.nanoTime() - handedOverNanos > HAND_OVER_NANOS;
     }
 
-    /** Executes nothing until a future completes. After a failure, the next tick continues. */
+    /**
+     * Pauses execution, without blocking, until a future completes. If it fails, execution resumes at the next tick.
+     */
     private void await(CompletableFuture<?> future) {
         inFlight = future;
         CompletableFuture<?> unused = future.thenRun(() -> {
-            if (!applying) { // Otherwise the end of the slot wakes the thread.
+            if (!applying) { // While a slot is being applied, endApply wakes the thread instead.
                 LockSupport.unpark(thread);
             }
         });
@@ -270,7 +276,7 @@ public final class Sequencer implements AutoCloseable {
         }
     }
 
-    /** Gives the database back. */
+    /** Returns the database from the apply thread to the sequencer, and records its new state. */
     public void endApply(Database now) {
         database = now;
         applying = false;

@@ -6,7 +6,13 @@ import dev.multipaxos.sql.proto.SqlProto.Write;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link Write} that has been handed to the {@link Sequencer}, with its eventual response. */
+/**
+ * One request of a transaction (a {@link Write}) that is submitted to the {@link Sequencer}, with its eventual
+ * response.
+ *
+ * <p>The response {@link #LOST} means that this attempt did not commit and the leader no longer has the transaction, so
+ * the caller may replay it. {@link #UNKNOWN} means that the attempt may have committed, or may still commit.
+ */
 public final class Step {
     static final Response LOST =
             Response.newBuilder().setStatus(Response.Status.LOST).build();

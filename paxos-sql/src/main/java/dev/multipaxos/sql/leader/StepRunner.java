@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A transaction <i>shares</i> its batch if others in it have already asked to commit. It must not keep them waiting,
  * so it can be suspended: it is rolled back, and replayed at the start of the next batch. It is also suspended before
- * its caller would see an error that is based on unchosen writes, or a result that a replay might not reproduce.
+ * its caller would see an error that is based on writes that are not chosen (committed) yet, or a result that a replay
+ * might not reproduce.
  */
 final class StepRunner {
     private static final long DISK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

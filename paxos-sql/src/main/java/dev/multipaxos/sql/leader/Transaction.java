@@ -16,7 +16,9 @@ final class Transaction {
     int completedSteps;
     long lastActiveNanos;
 
-    /** Whether the transaction has held the lock. It then has the first place in the queue, and does not time out. */
+    /**
+     * Whether the transaction lost the lock in a suspension. It then heads the queue, and its wait does not time out.
+     */
     boolean wasSuspended;
 
     /** The step that has not been responded to; null while the caller is idle. */

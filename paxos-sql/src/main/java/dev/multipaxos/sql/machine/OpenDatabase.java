@@ -14,8 +14,8 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writing connection to one database file, in one command format. Exactly one of {@code certified} and {@code
- * applier} is set.
+ * The writing connection to one database file, in one command format. Exactly one of {@code certified} (format 1) and
+ * {@code applier} (format 2) is set.
  */
 record OpenDatabase(
         Path file,
@@ -59,8 +59,9 @@ record OpenDatabase(
     }
 
     /**
-     * Closes the connection and keeps the write-ahead log. SQLite's last connection would checkpoint and delete it,
-     * which relies on fsync. A read-only connection cannot do that, so one is closed last.
+     * Closes the connection and keeps the write-ahead log. Closing the last connection would checkpoint and delete that
+     * log, which is unsafe after a failed fsync. A read-only connection cannot checkpoint, so this method opens one and
+     * closes it last.
      */
     void closeWithoutCheckpoint() throws SQLException {
         if (statements.connection().isClosed()) {

@@ -25,12 +25,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores slots in the open database. A SQLite transaction holds one or more complete slots, with the last slot's number
- * and the library's entries. A crash therefore rolls back only complete slots, which are then executed again.
+ * Stores the results of slots (positions in the replicated log) in the open database. A SQLite transaction holds one or
+ * more complete slots, with the last slot's number and the library's entries (the key-value state that the node keeps
+ * for itself). A crash therefore rolls back only complete slots, which are then executed again.
  *
  * <p>SQLite has one writer, so this class takes the database from the leader's {@link Sequencer} for each transaction.
  * A slot that changes no rows is not worth interrupting the sequencer for. It is stored with a later slot, and until
- * then it is not durable and stays in the journal. Owned by the apply thread.
+ * then it is not durable and stays in the journal (the node's write-ahead log). Owned by the apply thread.
  */
 final class SlotStore implements AutoCloseable {
     private final DatabaseFiles files;
@@ -86,7 +87,10 @@ final class SlotStore implements AutoCloseable {
         checkpoints = new Checkpoints(file, slot, checkpointNanos, readers, listener, crashPoints);
     }
 
-    /** Makes the stored slots durable, because the journal may be truncated up to them, and admits the sequencer. */
+    /**
+     * Makes the stored slots durable, because the journal may be truncated up to them, and then lets the sequencer use
+     * the database.
+     */
     void recover() throws IOException {
         checkpoints.checkpoint();
         IOException failure = checkpoints.failure();
@@ -169,7 +173,9 @@ final class SlotStore implements AutoCloseable {
         crashPoints.reached("the database is upgraded");
     }
 
-    /** Completes a slot. */
+    /**
+     * Commits a slot. If the slot has not written and the sequencer is busy, it is stored with a later slot instead.
+     */
     void commit(long executed, List<Entry> changed) throws SQLException, IOException {
         checkSynced();
         slot = executed;
@@ -224,12 +230,16 @@ final class SlotStore implements AutoCloseable {
     }
 
     Snapshot snapshot() {
-        checkSynced(); // The journal is truncated up to a snapshot.
+        // Refuse a snapshot after a failed fsync, because the journal would be truncated up to it.
+        checkSynced();
         Readers.Reader reader = new Readers.Opening().by(readers);
         return new OpenSnapshot(reader);
     }
 
-    /** A read transaction that waits to be written. Closing it avoids a copy of the database that is not needed. */
+    /**
+     * A snapshot that is held as a read transaction. The database is copied only in {@link #writeTo}, so closing an
+     * unneeded snapshot avoids the copy.
+     */
     private final class OpenSnapshot implements Snapshot, AutoCloseable {
         private final Readers.Reader reader;
 

@@ -76,7 +76,8 @@ final class Snapshots {
         try (Connection connection = Connections.loader(file)) {
             Connections.run(connection, "BEGIN");
             if (isFile) {
-                Connections.run(connection, "DELETE FROM paxos_entry"); // These are the sender's.
+                // Delete the entries that came with the sender's file; the given entries replace them.
+                Connections.run(connection, "DELETE FROM paxos_entry");
             } else {
                 LibraryTables.create(connection);
             }

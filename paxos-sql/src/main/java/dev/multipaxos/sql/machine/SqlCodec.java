@@ -9,7 +9,10 @@ import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Step;
 
-/** Encodes requests and responses. Any request that decodes can be executed, if only to be rejected. */
+/**
+ * Encodes requests and responses. Any request that decodes is safe to execute, although the state machine may reject
+ * it.
+ */
 public final class SqlCodec {
     public static final Codec<Request> REQUESTS = new Codec<>() {
         @Override

@@ -109,7 +109,10 @@ public final class SqlStateMachine
             }
         }
 
-        /** Only a slot can stop the node, so this proposes a command that has no effect on any member. */
+        /**
+         * Proposes a no-op command to stop this node: only a failure while it applies a slot can stop it. The command
+         * changes no member's database.
+         */
         @Override
         public void syncFailed() {
             Cluster node = cluster;
@@ -171,8 +174,8 @@ public final class SqlStateMachine
     }
 
     /**
-     * An error here affects only this member, so it must not become the command's result. The node stops, and executes
-     * the slot again after a restart.
+     * Wraps a database error in an exception that stops the node. The error affects only this member, so it must not
+     * become the command's result. The node executes the slot again after a restart.
      */
     private IllegalStateException failed(SQLException e) {
         return new IllegalStateException(

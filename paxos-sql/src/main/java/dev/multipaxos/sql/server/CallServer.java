@@ -149,7 +149,7 @@ final class CallServer implements AutoCloseable {
 
         private void begin(long next) {
             if (running) {
-                cancel.run(); // The caller has given up on that call.
+                cancel.run(); // Cancel the previous call: the caller has given up on it.
             }
             releaseWaiting();
             dropUpload();
@@ -240,7 +240,7 @@ final class CallServer implements AutoCloseable {
             }
         }
 
-        /** {@return whether the caller can be forgotten} */
+        /** Responds to an overdue poll, frees idle resources, and returns whether this caller can be removed. */
         synchronized boolean sweep(long nowNanos) {
             long idleNanos = nowNanos - usedNanos;
             if (idleNanos > POLL_NANOS) {
@@ -250,7 +250,7 @@ final class CallServer implements AutoCloseable {
                 dropUpload();
                 response = response != null && response.size() > 4_096 ? null : response;
                 if (running) {
-                    cancel.run(); // A caller that is alive asks several times a second.
+                    cancel.run(); // Cancel the abandoned call: a live caller polls several times a second.
                 }
             }
             removed = !running && idleNanos > (reads.holdsSnapshots() ? Readers.IDLE_NANOS : KEEP_NANOS);

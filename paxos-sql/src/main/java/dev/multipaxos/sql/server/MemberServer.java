@@ -109,8 +109,9 @@ public final class MemberServer implements Endpoint, AutoCloseable {
     }
 
     /**
-     * Serves a client of command format 1 after the upgrade. Such a client has no request ids, but proposes the command
-     * that it gets back exactly once. It is therefore given the batch with its transaction. Apply thread only.
+     * Serves a client of command format 1 after the upgrade to format 2. Such a client has no request ids for
+     * deduplication, but it proposes the command in the response exactly once. The response therefore carries the
+     * transaction's batch, for the client to propose. Apply thread only.
      */
     public void serve(Rehearse request, RequestService.Responder<Answer> responder) {
         if (request.getReadOnly()) {
@@ -257,7 +258,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
             } else {
                 cancel = remote::cancel;
                 response = remote.write(write);
-                // The caller's next read may be a local one, and should see this transaction.
+                // Wait until this member has applied the transaction, so that the caller's next local read sees it.
                 database.awaitBatch(response.getBatch(), retryTimeout());
             }
             cancel = () -> {};

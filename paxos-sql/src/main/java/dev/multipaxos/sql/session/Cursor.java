@@ -44,7 +44,10 @@ public final class Cursor implements AutoCloseable {
         return head;
     }
 
-    /** {@return the rowid after an INSERT; null for other statements} Unlike that of the head, it follows replays. */
+    /**
+     * {@return the rowid after an INSERT; null for other statements} Unlike the rowid in {@link #head}, this one is
+     * updated when the transaction is replayed.
+     */
     public @Nullable LastRowid rowid() {
         return rowid;
     }
@@ -58,7 +61,7 @@ public final class Cursor implements AutoCloseable {
         return pages != null && !page.hasNext();
     }
 
-    /** Sets the most rows of each further page; 0 for as many as fit. */
+    /** Sets the maximum number of rows in each further page; 0 for as many as fit. */
     public void setFetchSize(int rows) {
         fetchSize = rows;
     }

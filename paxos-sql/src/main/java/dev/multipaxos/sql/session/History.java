@@ -52,7 +52,7 @@ public final class History {
         if (!complete || (outcome instanceof Failure failure && isInterruption(failure))) {
             return;
         }
-        // Digests are rarely needed, so a small outcome is kept as it is.
+        // Keep a small outcome as it is, and digest it only for a replay, which is rare.
         boolean small = outcome.getSerializedSize() < 256;
         seen.add(
                 small
@@ -67,7 +67,10 @@ public final class History {
         }
     }
 
-    /** An interrupted query has no effect, and has shown its caller nothing. */
+    /**
+     * {@return whether a statement timed out or was cancelled} The history omits such a statement, because it has no
+     * effect and has returned nothing to its caller.
+     */
     private static boolean isInterruption(Failure failure) {
         return failure.getKind() == Failure.Kind.TIMEOUT || failure.getKind() == Failure.Kind.CANCELLED;
     }
@@ -82,12 +85,12 @@ public final class History {
         return complete;
     }
 
-    /** {@return the statements, each with {@code seen} set} */
+    /** {@return the statements, each with the digest of its original outcome in the field {@code seen}} */
     public List<Statement> replay() {
         return seen.stream().map(Seen::replay).toList();
     }
 
-    /** Takes over the rowids that a replay has given, one for each statement that it has executed. */
+    /** Updates the recorded rowids after a replay. The list has one rowid for each replayed statement. */
     void replayed(List<Long> rowids) {
         for (int i = 0; i < rowids.size(); i++) {
             LastRowid rowid = seen.get(i).rowid();

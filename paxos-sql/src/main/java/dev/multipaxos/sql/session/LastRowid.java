@@ -22,7 +22,10 @@ public final class LastRowid {
         return read;
     }
 
-    /** {@return the value, which must not reach the application} */
+    /**
+     * {@return the value, without marking it as read} A replay may still change it, so it must not reach the
+     * application.
+     */
     long peek() {
         return value;
     }

@@ -113,7 +113,9 @@ final class LeaderTransaction {
                 throw unanswered(commits && (uncertain || e.mayHaveBeenApplied()), e);
             }
             if (response.getStatus() == Response.Status.OK) {
-                if (uncertain && response.getBatch() == 0) { // Only a receipt settles the outcome.
+                if (uncertain && response.getBatch() == 0) {
+                    // An earlier attempt may have committed, and only a receipt (the response stored for retries)
+                    // settles that. A response without a batch number has no receipt, so report an unknown outcome.
                     throw unanswered(
                             true,
                             new PaxosException.Unavailable(response.getFailure().getMessage()));

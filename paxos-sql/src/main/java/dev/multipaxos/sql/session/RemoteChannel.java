@@ -58,7 +58,8 @@ public final class RemoteChannel implements Endpoint.Channel {
 
     @Override
     public Response read(Read read) {
-        // Cursors and snapshots stay on the member that opened them, and writes move the connection to the leader.
+        // Only LOCAL queries and requests for existing cursors or snapshots may run on any member. Open the others on
+        // the leader: they stay on the member that opened them, and a write moves the connection to the leader.
         boolean anyMember = !read.hasStatement() || read.getConsistency().equals(Consistency.LOCAL.name());
         return call(Call.newBuilder().setAnyMember(anyMember), read.toByteString());
     }

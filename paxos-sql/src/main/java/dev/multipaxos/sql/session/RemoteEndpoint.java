@@ -14,7 +14,7 @@ public final class RemoteEndpoint implements Endpoint {
 
     /** Creates an endpoint. The caller closes the client. */
     public RemoteEndpoint(PaxosClient<Request, Answer> client) {
-        // The member waits for the consistency that a read needs, so the call itself needs none.
+        // Send every call as a LOCAL read: the member itself waits for the consistency that the enclosed query needs.
         link = new RemoteChannel.Link(request -> client.read(Consistency.LOCAL, request));
     }
 

@@ -57,7 +57,7 @@ public final class Session implements AutoCloseable {
     private static final class Transaction {
         final History history = new History();
         final List<String> savepoints = new ArrayList<>();
-        final boolean readsSnapshot; // until its first write
+        final boolean readsSnapshot; // whether queries run on a snapshot until the first write
         final Settings settings;
         boolean endsWithSavepoint;
         boolean used;
@@ -87,7 +87,8 @@ public final class Session implements AutoCloseable {
         autoCommit = on;
         if (commits) {
             try {
-                // A failure has been reported already, and pools switch auto-commit on when they reset a connection.
+                // Roll a failed transaction back without throwing: its failure has been reported already, and pools
+                // switch auto-commit on when they reset a connection.
                 if (transaction != null && transaction.failure == null) {
                     commit();
                 }
@@ -137,7 +138,7 @@ public final class Session implements AutoCloseable {
     /**
      * Executes one statement.
      *
-     * @param fetchSize the most rows of a page; 0 for as many as fit
+     * @param fetchSize the maximum number of rows in a page; 0 for as many as fit
      */
     public Cursor execute(Statement statement, int fetchSize) {
         ParsedStatement parsed = parse(statement);
@@ -216,7 +217,8 @@ public final class Session implements AutoCloseable {
                     || !STATEMENT_ERRORS.contains(e.kind())) {
                 throw e;
             }
-            // One statement has undone the others, which auto-commit mode would have kept. Bisection finds it.
+            // One statement's failure has rolled back the others, which auto-commit mode should keep. Retry each half,
+            // so that the statements before the failing one commit.
             executeWrites(writes.subList(0, writes.size() / 2), results);
             executeWrites(writes.subList(writes.size() / 2, writes.size()), results);
         }
@@ -241,7 +243,7 @@ public final class Session implements AutoCloseable {
     /**
      * Executes statements as one transaction of their own, in one round trip.
      *
-     * @param migration the migration that the transaction records; null if it is none
+     * @param migration the migration that the transaction records; null for an ordinary transaction
      */
     public List<Result> executeAtomically(List<Statement> statements, @Nullable Migrate migration) {
         checkOpen();
@@ -503,8 +505,9 @@ public final class Session implements AutoCloseable {
             try {
                 ending.onLeader.step(List.of(), Write.End.ROLLBACK);
             } catch (SqlFailure e) {
-                if (e.kind()
-                        != Failure.Kind.IDLE) { // Only a transaction that started on committed state can stay idle.
+                // Ignore an idle timeout: only a transaction that started on committed state can reach that timeout, so
+                // its reads need no confirmation.
+                if (e.kind() != Failure.Kind.IDLE) {
                     throw e;
                 }
             }

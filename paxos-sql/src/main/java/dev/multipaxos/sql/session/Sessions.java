@@ -5,8 +5,8 @@ import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
- * Opens sessions on an endpoint. Thread-safe. The database stores one receipt for each caller id, so the id of a closed
- * session is used again.
+ * Opens sessions on an endpoint. Thread-safe. The caller id of a closed session is reused, because the database keeps a
+ * receipt (the response stored for retries) for each id.
  */
 public final class Sessions {
     private static final SecureRandom RANDOM = new SecureRandom();

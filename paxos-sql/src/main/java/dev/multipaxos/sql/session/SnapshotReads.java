@@ -57,7 +57,7 @@ final class SnapshotReads {
         throw unavailable();
     }
 
-    /** {@return false if the new snapshot was lost too} */
+    /** Replays the earlier queries on a new snapshot, and returns false if that snapshot was lost too. */
     private boolean replay(Read next, History history) {
         if (!history.isComplete()) {
             throw History.lost();

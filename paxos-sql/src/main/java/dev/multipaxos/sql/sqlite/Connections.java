@@ -42,7 +42,7 @@ public final class Connections {
         config.setSynchronous(SQLiteConfig.SynchronousMode.OFF);
         config.enforceForeignKeys(false); // Child rows may be loaded before their parents.
         Connection connection = open(file, config);
-        // The rows were checked when they were written. A CHECK that was added later may fail for them now.
+        // Skip CHECK constraints: the rows were checked when written, and may now fail a CHECK that was added later.
         run(connection, "PRAGMA ignore_check_constraints=ON");
         return connection;
     }

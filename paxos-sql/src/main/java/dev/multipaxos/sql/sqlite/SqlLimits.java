@@ -12,7 +12,10 @@ public final class SqlLimits {
     /** The most bytes of rows that one step of an interactive transaction returns. */
     public static final int RESULT_BYTES = 80 << 20;
 
-    /** The most bytes of rows that a transaction returns together with its commit, because they are replicated. */
+    /**
+     * The most bytes of rows that a transaction returns together with its commit, because those rows are replicated in
+     * the receipt (the response stored for retries).
+     */
     public static final int RECEIPT_BYTES = 1 << 20;
 
     /** The most bytes of changed rows in one transaction. */

@@ -26,9 +26,12 @@ public final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
     public static final long INTERVAL_NANOS = 1_000_000_000L;
     private static final long WAL_BYTES_MAX = 64 << 20; // the size above which the WAL is truncated
-    private static final long PAGES_LEFT = 1 << 10; // the most pages that the apply thread should copy for that
-    private static final int DEFERRALS_MAX = 3; // how often in a row it leaves more pages to the background thread
-    private static final int READERS_MILLIS = 20; // how long it waits for readers, most of which are short
+    // The apply thread should have to copy fewer pages than this when it truncates the WAL.
+    private static final long PAGES_LEFT = 1 << 10;
+    // The apply thread postpones a truncation at most this many times in a row for the background thread to catch up.
+    private static final int DEFERRALS_MAX = 3;
+    // A truncation waits this long for open readers, most of which are short.
+    private static final int READERS_MILLIS = 20;
 
     /** Receives requests for the apply thread, which may be idle. The methods must not block. */
     public interface Listener {
@@ -143,7 +146,8 @@ public final class Checkpoints {
                 ResultSet rows = statement.executeQuery("PRAGMA wal_checkpoint(" + mode + ")")) {
             rows.next();
             long pages = rows.getLong(2);
-            return pages < 0 ? Long.MAX_VALUE : pages - rows.getLong(3); // Negative means that another one is running.
+            // A negative count means that another checkpoint is running.
+            return pages < 0 ? Long.MAX_VALUE : pages - rows.getLong(3);
         }
     }
 
@@ -174,7 +178,10 @@ public final class Checkpoints {
         }
     }
 
-    /** A full disk or a busy database loses nothing: the pages stay in the WAL, and are copied again. */
+    /**
+     * Treats an I/O error or corruption as fatal, and only logs other errors. A full disk or a busy database loses
+     * nothing: the pages stay in the WAL, and are copied again.
+     */
     private void handle(SQLException e) {
         if (Connections.isDiskError(e) || Connections.isCorruption(e)) {
             fail(Connections.says(e), e);

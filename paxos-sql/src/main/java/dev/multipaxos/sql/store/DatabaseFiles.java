@@ -73,7 +73,10 @@ public final class DatabaseFiles {
         return file;
     }
 
-    /** {@return the advice for an error} Only a corrupt database is worth deleting; any other may be the last copy. */
+    /**
+     * {@return advice to the operator about an error} It suggests deletion only for a corrupt database, because an
+     * intact one may be the last copy.
+     */
     public String advice(SQLException e) {
         if (Connections.isCorruption(e)) {
             return remedy();

@@ -12,7 +12,10 @@ import java.sql.SQLException;
 import java.util.Collection;
 import java.util.function.Consumer;
 
-/** The tables in which a database stores its last slot and the library's entries. Both formats have them. */
+/**
+ * The tables in which a database stores its last slot and the library's entries (the key-value state that the node
+ * keeps for itself). Both command formats have them.
+ */
 public final class LibraryTables {
     private LibraryTables() {}
 

@@ -18,8 +18,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A pool of read-only connections that run concurrently with the writer. Each reader sees the database as it was when
- * the reader began. Readers begin on the apply thread, because a caller may get its result before the slot's
- * transaction commits. Afterwards a reader is owned by the thread that requested it.
+ * the reader began. Readers begin on the apply thread, between slots: a caller may get a write's result before the
+ * slot's SQLite transaction commits, so a reader that began on another thread could miss that write. Afterwards a
+ * reader is owned by the thread that requested it.
  */
 public final class Readers {
     /**
@@ -61,7 +62,7 @@ public final class Readers {
         private @Nullable Reader reader;
         private boolean closed;
 
-        /** Begins the reader. This may be called again if a lease expired during the first call. */
+        /** Begins the reader. This may be called again if the leader's read lease expired during the first call. */
         public synchronized Reader by(Readers readers) {
             if (reader != null) {
                 reader.close();

@@ -144,8 +144,9 @@ public final class ReadingConnection extends JDBC4Connection {
     }
 
     /**
-     * Functions, collations and handlers are registered on the native database, which cannot be subclassed. Any caller
-     * but the driver's own statements and result sets is therefore assumed to change it.
+     * Returns the native database, and may mark this connection as not reusable. Functions, collations and handlers are
+     * registered on that object, which cannot be subclassed. Any caller but the driver's own statements and result sets
+     * is therefore assumed to change it.
      */
     @Override
     public DB getDatabase() {
@@ -158,7 +159,10 @@ public final class ReadingConnection extends JDBC4Connection {
         return super.getDatabase();
     }
 
-    /** The driver calls this before a statement. It would only access the database for a mode that is not in use. */
+    /**
+     * Does nothing. The driver calls this before a statement, and its own version would access the native database only
+     * for a transaction mode that is not in use.
+     */
     @Override
     public void tryEnforceTransactionMode() {}
 
@@ -170,7 +174,7 @@ public final class ReadingConnection extends JDBC4Connection {
         super.setLimit(limit, value);
     }
 
-    /** The metadata keeps statements, which would be closed with the user's. */
+    /** Marks this connection as not reusable: the metadata caches statements that {@link #forget} would close. */
     @Override
     public CoreDatabaseMetaData getSQLiteDatabaseMetaData() throws SQLException {
         altered = true;
@@ -208,7 +212,10 @@ public final class ReadingConnection extends JDBC4Connection {
         super.deserialize(schema, content);
     }
 
-    /** Returns SQL that is about to be prepared. A pragma takes effect at that moment, even if it never runs. */
+    /**
+     * Marks this connection as not reusable unless the SQL is a query, and returns the SQL. The check precedes
+     * preparation, because a pragma takes effect when it is prepared, even if it never runs.
+     */
     private String inspected(String sql) {
         if (!QUERY.matcher(sql).lookingAt()) {
             altered = true;
@@ -229,7 +236,10 @@ public final class ReadingConnection extends JDBC4Connection {
         return noted(super.prepareStatement(inspected(sql), type, concurrency, holdability));
     }
 
-    /** The driver's other methods that take SQL call one of these. */
+    /**
+     * A statement that detects SQL which may alter the connection. The driver's other methods that accept SQL call one
+     * of these overrides.
+     */
     private final class InspectedStatement extends JDBC4Statement {
         InspectedStatement() {
             super(ReadingConnection.this);

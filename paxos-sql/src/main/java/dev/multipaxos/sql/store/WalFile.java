@@ -7,7 +7,7 @@ import java.nio.file.Path;
 
 /**
  * Accesses SQLite's write-ahead log (WAL) of a database file directly. That is safe because SQLite's locks are on the
- * other files; closing one of those anywhere in the process would release the locks.
+ * database and shared-memory files; closing one of those anywhere in the process would release the locks.
  */
 public final class WalFile {
     private static final int BUFFER_BYTES = 1 << 20;

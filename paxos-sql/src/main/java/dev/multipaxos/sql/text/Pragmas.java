@@ -68,7 +68,8 @@ public final class Pragmas {
         } else if (flag(statement, value).equals("0")
                 && Set.of("case_sensitive_like", "ignore_check_constraints", "writable_schema", "query_only")
                         .contains(name)) {
-            return query("PRAGMA shrink_memory"); // This is the default.
+            // OFF is already the default, so run a harmless pragma instead.
+            return query("PRAGMA shrink_memory");
         }
         throw unsupported(statement);
     }

@@ -73,7 +73,10 @@ public record SqlText(String text, List<Token> tokens) {
             return statements;
         }
 
-        /** A trigger's body consists of statements that end with semicolons, and ends with {@code ; END}. */
+        /**
+         * {@return whether the tokens end inside a CREATE TRIGGER statement} A trigger's body consists of statements
+         * that end with semicolons, and ends with {@code ; END}.
+         */
         private static boolean isInTriggerBody(List<Token> tokens) {
             int size = tokens.size();
             if (size < 3 || !tokens.get(0).is("CREATE")) {
@@ -160,7 +163,8 @@ public record SqlText(String text, List<Token> tokens) {
     public int end() {
         Scanner scanner = new Scanner(text);
         scanner.at = tokens.get(tokens.size() - 1).offset();
-        if (scanner.at < text.length()) { // Stripping the text also removes spaces that SQLite reads as a name.
+        // The last token may be gone: strip() also removes Unicode spaces, which SQLite reads as a name.
+        if (scanner.at < text.length()) {
             scanner.next(scanner.at);
         }
         return Math.min(scanner.at, text.length());

@@ -10,7 +10,10 @@ import java.util.List;
  * and storage. A cluster refuses them, but the script has the same effect without them.
  */
 final class DumpStatements {
-    /** SQLite creates sqlite_sequence with the first table that has AUTOINCREMENT, and never drops it. */
+    /**
+     * Statements that create sqlite_sequence indirectly. SQLite creates it with the first table that has AUTOINCREMENT,
+     * and never drops it.
+     */
     static final List<String> CREATE_SEQUENCES = List.of(
             "CREATE TABLE \"creates sqlite_sequence\"(id INTEGER PRIMARY KEY AUTOINCREMENT)",
             "DROP TABLE \"creates sqlite_sequence\"");

@@ -20,7 +20,7 @@ final class ScriptCharacters {
     /** Stands for bytes that are not valid in the script's encoding. */
     static final int INVALID = -2;
 
-    /** A decoder returns a low surrogate only after a high one, so a single one can mark invalid bytes. */
+    /** The replacement for invalid bytes: a lone low surrogate, which valid input never decodes to. */
     private static final String MARK = String.valueOf(Character.MAX_LOW_SURROGATE);
 
     private final PushbackInputStream in;

@@ -22,7 +22,7 @@ import java.util.Set;
  * trip. One thread uses an instance.
  */
 public final class ScriptRunner {
-    /** This is less than the size at which a session splits a request, so a batch is one round trip. */
+    /** The size at which a batch is sent. A session splits only larger requests, so a batch is one round trip. */
     private static final int BATCH_BYTES = 300_000;
 
     private static final int NESTING_MAX = 25;

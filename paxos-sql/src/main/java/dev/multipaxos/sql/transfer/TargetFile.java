@@ -80,7 +80,8 @@ final class TargetFile implements CopyTarget {
     public void execute(String sql, List<Cell> arguments) throws IOException {
         try {
             statements.get(sql).run(arguments);
-            if (!sql.equals(previous)) { // A cached statement keeps its last values in memory.
+            // Evict the previous statement, which would keep its last values in memory.
+            if (!sql.equals(previous)) {
                 statements.forget(previous);
                 previous = sql;
             }
