@@ -15,7 +15,7 @@ final class CompilerThreads {
     /** The last reading of each thread. A JVM stops idle compiler threads, and their time must stay in the total. */
     private final Map<Path, Long> ticks = new HashMap<>();
 
-    /** Returns the CPU seconds that the compiler threads of these processes and of earlier calls have used so far. */
+    /** Returns the total CPU seconds of these processes' compiler threads and of all threads seen in earlier calls. */
     synchronized double cpuSeconds(List<ProcessHandle> processes) {
         for (ProcessHandle process : processes) {
             try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/" + process.pid(), "task"))) {

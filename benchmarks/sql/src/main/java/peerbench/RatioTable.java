@@ -8,8 +8,9 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Prints each system's ratios to PostgreSQL, and the ratios of the hot row to spread accounts. A ratio is computed from
- * two measurements of the same round, and the table shows the median and the quartiles over the rounds.
+ * Prints each system's results relative to PostgreSQL, and its throughput under {@link Workload#HOT} relative to {@link
+ * Workload#SPREAD}. A ratio is computed from two measurements of the same round, and the table shows the median and the
+ * quartiles over the rounds.
  */
 final class RatioTable {
     private static final String BASELINE = "postgresql";

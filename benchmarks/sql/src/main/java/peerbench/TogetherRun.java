@@ -6,8 +6,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Starts and warms up all banks once, keeps them running, and gives them the load in turn. Every bank runs a step
- * before any bank runs the next step, so the two measurements of a ratio are only seconds apart.
+ * Starts and warms up all banks (the databases under test) once, keeps them running, and measures one at a time. Every
+ * bank runs a step (one workload and client count) before any bank runs the next step, so the two measurements of a
+ * ratio are only seconds apart.
  */
 final class TogetherRun {
     /** The maximum warm-up time of a bank whose servers need no JIT compilation. */

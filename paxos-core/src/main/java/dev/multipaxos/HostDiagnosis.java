@@ -38,7 +38,10 @@ final class HostDiagnosis {
         return problems;
     }
 
-    /** A group that is both stalled and leaderless is in two lists, so only the longer of these lists is counted. */
+    /**
+     * Returns a lower bound on the number of groups that are stopped, leaderless or stalled. A group can be both
+     * leaderless and stalled, so only the larger of those two counts is added.
+     */
     private static int outOfService(HostStatus host) {
         return count(host, Reason.GROUPS_STOPPED)
                 + Math.max(count(host, Reason.GROUPS_LEADERLESS), count(host, Reason.GROUPS_HANGING));

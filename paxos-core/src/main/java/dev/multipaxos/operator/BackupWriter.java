@@ -33,7 +33,10 @@ interface BackupWriter {
                 : new BackupTask(probe, options);
     }
 
-    /** {@return whether the probe's cluster consists of hosts} Fails if it does not, but the requests name a group. */
+    /**
+     * {@return whether the probe's cluster consists of hosts} Throws if the requests name a group but the cluster
+     * consists of standalone nodes.
+     */
     static boolean isOfHosts(ClusterProbe probe, MemberRequests requests) throws IOException {
         probe.survey(id -> false, false);
         if (!probe.isCatalog() && requests.name() != null) {

@@ -61,7 +61,10 @@ final class CatalogReplica implements RestoreSource.Visitor {
         void run() throws IOException;
     }
 
-    /** Runs a step on another thread. An execution clears the interrupt flag, but an interrupt must stop the caller. */
+    /**
+     * Runs a step on another thread and waits for it. {@link Execution} clears its thread's interrupt flag, so running
+     * the step on the calling thread could lose an interrupt that must stop the caller.
+     */
     private static void run(Step step) throws IOException {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         ForkJoinPool.commonPool().execute(() -> {

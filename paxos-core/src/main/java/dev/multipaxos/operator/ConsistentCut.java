@@ -25,7 +25,7 @@ final class ConsistentCut {
     private static final int ROUNDS_PER_PAUSE = 4;
     private static final int ATTEMPTS_MIN = 3;
 
-    /** Confirms and copies each group, and returns its last slot with commands. */
+    /** Copies each group up to a newly confirmed slot, and returns the last slot with commands, by group id. */
     interface Round {
         Map<Integer, Long> confirm() throws IOException;
     }

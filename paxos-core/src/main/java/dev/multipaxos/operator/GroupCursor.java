@@ -41,7 +41,10 @@ final class GroupCursor {
     private boolean isHopeless;
     private long retryNanos = System.nanoTime();
 
-    /** Creates a cursor after a slot that includes every command acknowledged before {@code completeMillis}. */
+    /**
+     * Creates a cursor for a group that has been copied up to {@code slot}. That copy includes every command
+     * acknowledged before {@code completeMillis}.
+     */
     GroupCursor(int id, String name, MemberRequests requests, long slot, long completeMillis) {
         this.id = id;
         this.name = name;
@@ -95,7 +98,7 @@ final class GroupCursor {
         return known;
     }
 
-    /** {@return the last copied slot that may hold commands} Moves of the group add only other slots. */
+    /** {@return the last copied slot that may hold commands} The slots that a move of the group adds hold none. */
     long commandSlot() {
         return commandSlot;
     }
@@ -115,8 +118,9 @@ final class GroupCursor {
     }
 
     /**
-     * Handles a poll that began at the given time. A quorum of idle replicas confirms the end of the log without waking
-     * the group. Otherwise one replica passes a read barrier.
+     * Records the replica positions from a poll that began at the given time, and tries to confirm where the log ends.
+     * If a quorum of idle replicas reports the same last slot, that slot is confirmed without waking the group.
+     * Otherwise this method requests a read index from one replica (a read barrier).
      */
     void polled(List<Replica> found, long polledMillis) {
         replicas = found.stream().filter(replica -> !replica.isWitness()).toList();

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 final class GroupTransfer {
     private static final int SMALL_BYTES = 64 << 10;
     private static final int LARGE_BYTES = 1 << 20;
-    /** A replica is abandoned after this many empty responses. It serves a slot once its journal has recorded it. */
+    /**
+     * The transfer switches to another replica after this many empty responses. A few empty responses are normal,
+     * because a replica serves a slot only once its journal has recorded the slot.
+     */
     private static final int EMPTY_MAX = 10;
 
     /** Receives the data. */

@@ -110,7 +110,10 @@ final class GroupUpload implements HostSource.Destination {
                 .orElse(null);
     }
 
-    /** Checks that the hosts can send each restored slot to each other. */
+    /**
+     * Sizes the upload's parts to fit the hosts' frames, and checks that the hosts allow values as large as the old
+     * cluster did. Otherwise the hosts might be unable to send a restored slot to each other.
+     */
     private void checkLimits() throws IOException {
         String address = probe.sources(host -> false).get(0).reachedAt();
         BootstrapConfig hosts =

@@ -145,7 +145,7 @@ final class HostBackupTask implements BackupWriter {
         require(copier, groups, GroupCursor::isConfirmed);
     }
 
-    /** Copies until all the groups satisfy a condition, and fails by name if that is impossible for some of them. */
+    /** Copies until all the groups satisfy a condition. If some cannot, throws an exception that names them. */
     void await(HostCopier copier, Supplier<List<GroupCursor>> groups, Predicate<GroupCursor> condition)
             throws IOException {
         run(copier, groups, condition);

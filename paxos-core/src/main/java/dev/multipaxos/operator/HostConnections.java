@@ -30,7 +30,10 @@ final class HostConnections {
     /** The maximum number of concurrent requests to a host if each request needs its own connection. */
     private static final int ONE_SHOT_REQUESTS_MAX = 32;
 
-    /** No node serves this group, so only a host that supports operator requests admits the connection. */
+    /**
+     * The handshake message. It specifies a group id that no standalone node serves, so only a host that supports
+     * operator requests accepts the connection.
+     */
     private static final Bytes HELLO =
             HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, 0, Integer.MAX_VALUE, true));
 

@@ -44,7 +44,8 @@ final class HostLogCopy {
     private boolean hasStarted; // Whether logs have been copied in this run.
     private boolean needsBackup; // Whether a file that a restore needs has disappeared.
     private long batch; // The last batch that was written.
-    private @Nullable Map<Integer, Long> behind; // The last list that was written after the start of the newest backup.
+    // The lagging groups in the last Behind entry; null if none was written since the newest backup began.
+    private @Nullable Map<Integer, Long> behind;
 
     private HostLogCopy(
             ClusterProbe probe,
@@ -103,7 +104,8 @@ final class HostLogCopy {
     private BackupWriter beginBackup() throws IOException {
         files.close();
         behind = null; // The next round writes a batch, so the next backup gets a higher number.
-        // The log continues where the copy is now, so a later backup must reach at least that point.
+        // Only a backup that depends on no earlier file may be stale. The copy of the log continues from its current
+        // position, so any later backup must reach at least that position.
         return new HostBackupTask(probe, only, options.withStaleAllowed(options.allowsStale() && isStarting), batch);
     }
 
@@ -218,7 +220,10 @@ final class HostLogCopy {
         batch = next;
     }
 
-    /** Records that the directory is complete up to the start of the round, except for the groups that are listed. */
+    /**
+     * Records that the directory has every command acknowledged before the round began. The groups for which that is
+     * not yet confirmed are listed in a {@link BackupEntry.Behind} entry.
+     */
     private void commit(HostCopier copier, long begunMillis) throws IOException {
         Map<Integer, Long> lagging = new HashMap<>();
         for (GroupCursor group : copier.groups()) {
@@ -234,7 +239,10 @@ final class HostLogCopy {
         files.storeProgress(newest(), new BackupProgress(batch, begunMillis));
     }
 
-    /** Reports the group that lags most as the lag of the copy. The slots of all groups are added up. */
+    /**
+     * Reports the lag of the group that lags most, and slot counts that are summed over all groups. Also warns about
+     * gaps in the copied logs.
+     */
     private void report(HostCopier copier, LagMonitor lag, long begunMillis) {
         List<GroupCursor> groups = copier.groups();
         long complete = groups.stream().mapToLong(GroupCursor::completeMillis).reduce(copier.listedMillis(), Math::min);
@@ -254,7 +262,7 @@ final class HostLogCopy {
         Map<String, String> skipped = new HashMap<>();
         groups.stream()
                 .filter(group -> gaps.contains(group.id()))
-                // A restored group begins with a snapshot, so its first one skips nothing.
+                // A restored group begins with a snapshot, so do not report its first snapshot as a gap.
                 .filter(group -> begun.contains(group.id()) || !restored.contains(group.id()))
                 .forEach(group -> skipped.put(group.name(), "its log continues after a snapshot"));
         gaps.clear();

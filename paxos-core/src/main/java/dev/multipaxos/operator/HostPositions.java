@@ -80,7 +80,8 @@ final class HostPositions {
         Map<Integer, CompletableFuture<List<GroupPosition>>> asked = new HashMap<>();
         addresses.forEach((host, address) -> {
             if (!pending.containsKey(host)) {
-                // The handshake cannot tell this cluster from a later one with the same configuration.
+                // Check the host's cluster identity unless its last poll succeeded. The handshake alone cannot
+                // distinguish this cluster from a later one with the same configuration.
                 CompletableFuture<?> identified =
                         latest.containsKey(host) ? CompletableFuture.completedFuture(true) : probe.identify(address);
                 asked.put(host, identified.thenCompose(same -> pages(address, 0)));

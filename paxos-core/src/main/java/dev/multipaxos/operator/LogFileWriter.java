@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Appends parts to the log files of a {@link BackupDirectory}. Owned by one thread. */
+/** Appends parts (runs of consecutive slots) to the log files of a {@link BackupDirectory}. Owned by one thread. */
 final class LogFileWriter implements Closeable {
     private static final long FILE_BYTES = 64 << 20;
 

@@ -15,9 +15,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the state of one host. A report lists a limited number of groups, the worst and the busiest first. For
- * reports, the groups are inspected at most twice a second, however many browsers poll. A health probe always inspects
- * them. They are never woken. Thread-safe.
+ * Reports the state of one host. A report lists a limited number of groups, the least healthy and the busiest first.
+ * For reports, the groups are inspected at most twice a second, however many browsers poll. A health probe inspects the
+ * groups each time. Inspection never wakes a quiescent group. Thread-safe.
  */
 final class HostView implements ProcessView {
 
@@ -151,7 +151,8 @@ final class HostView implements ProcessView {
     private Map<String, Object> detail(Row row) {
         Map<String, Object> fields = fields(row);
         Throwable failure = row.group().failure();
-        // The exception that wraps an exception of the state machine quotes the command, which the page must not show.
+        // Show the cause if there is one. The wrapper of a state machine's exception quotes the command, which the page
+        // must not show.
         Throwable cause = failure == null ? null : Objects.requireNonNullElse(failure.getCause(), failure);
         fields.put("failure", Objects.toString(cause, ""));
         NodeStatus replica = host.replicaStatus(row.group().name());

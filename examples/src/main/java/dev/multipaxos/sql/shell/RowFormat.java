@@ -74,7 +74,7 @@ enum RowFormat {
         return line.append(texts.get(widths.length - 1)).toString();
     }
 
-    /** Stored text must not be able to move the terminal's cursor. */
+    /** Escapes or replaces control characters, so that stored text cannot move the terminal's cursor. */
     private static String visible(String text) {
         return CONTROL.matcher(text.replace("\n", "\\n").replace("\t", "\\t")).replaceAll("?");
     }
@@ -94,7 +94,10 @@ enum RowFormat {
         };
     }
 
-    /** Java uses an exponent from ten million on, which suits neither amounts nor timestamps. */
+    /**
+     * Formats a number, avoiding an exponent for magnitudes from 1e7 to below 1e15. Java would use an exponent there,
+     * which suits neither amounts nor timestamps.
+     */
     private static String real(double value) {
         if (Math.abs(value) < 1e7 || Math.abs(value) >= 1e15) {
             return Double.toString(value);

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 public final class GroupStart {
 
     /**
-     * Lets the starter of a member follow the start.
+     * Lets the caller observe the progress of a member's startup.
      *
      * @param executed set as soon as the state machine may have been modified
      * @param beforeReplay receives the execution before the state machine's store is opened
@@ -32,7 +32,7 @@ public final class GroupStart {
      * @param <R> the result type
      */
     public record Progress<C, R>(AtomicBoolean executed, Consumer<Execution<C, R>> beforeReplay) {
-        /** {@return an instance for a starter that needs no information} */
+        /** {@return an instance for a caller that ignores the progress} */
         public static <C, R> Progress<C, R> ignored() {
             return new Progress<>(new AtomicBoolean(), execution -> {});
         }

@@ -20,7 +20,8 @@ final class GroupLoop {
     private static final int FEW_SLOTS = 8;
 
     /**
-     * After a request from a follower, the leader announces each chosen slot at once for this many election timeouts.
+     * For this many election timeouts after a follower's request, the leader notifies its followers of each chosen slot
+     * immediately.
      */
     private static final int AWAITED_ELECTIONS = 4;
 
@@ -101,8 +102,8 @@ final class GroupLoop {
     }
 
     /**
-     * A busy leader defers the announcement of chosen slots. A follower with a waiting read or a watch prevents that by
-     * requesting a read index from time to time.
+     * Periodically requests a read index if this member is a follower on which a read or a watch waits for later slots.
+     * A busy leader defers its commit notifications, and the request makes the leader send them immediately.
      *
      * @return whether a request must be sent
      */
@@ -167,7 +168,7 @@ final class GroupLoop {
         return proposals.nanosToDeadline(nowNanos);
     }
 
-    /** Passes an input to the protocol. A turn must follow. */
+    /** Passes an input to the protocol. The caller must ensure that a turn runs afterwards. */
     void handle(Input input) {
         driver.handle(input);
     }

@@ -6,9 +6,10 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Limits how many groups of a busy host have a new slot in flight. The other groups wait in one queue, and their
- * commands accumulate. Each slot then carries more commands, which matters because a slot costs far more than a
- * command. The window affects only liveness. Owned by the loop, except where stated otherwise.
+ * Limits how many groups of a busy host have a new slot in flight. Each such group holds a <i>place</i> (a permit) in
+ * the window. The other groups wait in one queue, and their commands accumulate. Each slot then carries more commands,
+ * which matters because a slot costs far more than a command. The window affects only liveness. Owned by the loop,
+ * except where stated otherwise.
  */
 final class ProposalWindow {
 
@@ -26,12 +27,16 @@ final class ProposalWindow {
     private static final int PLACES = 32;
 
     /**
-     * If even the fastest slot takes a multiple of this time while the loop is mostly idle, then distance or the disk
-     * is the cause, and not the CPU. The window may grow by that multiple, so that it does not limit the rate of slots.
+     * The commit latency for which the initial window is sized. If even the fastest slot takes N times as long while
+     * the loop is mostly idle, the cause is the network or the disk, and not the CPU. The window may then grow to N
+     * times its initial size, so that it does not limit the rate of slots.
      */
     private static final long QUICK_NANOS = 3_000_000;
 
-    /** The window grows if the loop works for less than this share of the time, and shrinks at twice the share. */
+    /**
+     * The window may grow if the loop is busy for less than this fraction of the time. It shrinks if the loop is busy
+     * for more than twice this fraction.
+     */
     private static final double IDLE_SHARE = 0.1;
 
     private static final int GROWTH_MAX = 128;
@@ -40,8 +45,8 @@ final class ProposalWindow {
     private final ArrayDeque<Announcement> announcements = new ArrayDeque<>(); // Ordered by time.
     private final Runnable wakeLoop;
     private final long announceNanos;
-    // A slot loses its place when it is between one and two periods old, so groups without a quorum do not stop the
-    // others.
+    // Half an election timeout. A place expires at the end of the period after the one in which it was taken, so groups
+    // without a quorum cannot hold all places and stop the other groups.
     private final long periodNanos;
 
     private volatile boolean hasRoom = true;
@@ -49,7 +54,8 @@ final class ProposalWindow {
     private long saturatedNanos; // When a group last had to wait.
     private long period;
     private long periodStartNanos;
-    private long fastestNanos = Long.MAX_VALUE; // The shortest time in which other hosts have chosen a slot.
+    // The shortest commit latency of a slot that needed another host's vote.
+    private long fastestNanos = Long.MAX_VALUE;
     private long busyNanos; // How long the loop has worked in the current period.
     private int places = PLACES;
     private int current; // The places that were taken in the current period.
@@ -142,7 +148,7 @@ final class ProposalWindow {
         }
     }
 
-    /** Forgets the fastest slot, because a nearby host may be gone. */
+    /** Resets the shortest commit latency, because it may have been measured with a nearby host that is now gone. */
     void onHostsChanged() {
         fastestNanos = Long.MAX_VALUE;
     }

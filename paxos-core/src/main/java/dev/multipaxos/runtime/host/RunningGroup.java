@@ -16,8 +16,9 @@ import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group from the moment it is open until it stops. This class decides which kind of turn the group runs, passes the
- * output to the host's threads, and decides when the group needs its next visit. Owned by the loop.
+ * A group from the moment it is open until it stops. This class decides which kind of turn (event loop iteration) the
+ * group runs, passes the output to the host's threads, and decides when the group needs its next visit (the periodic
+ * check that runs ticks and enforces deadlines). Owned by the loop.
  */
 final class RunningGroup {
     /**
@@ -26,7 +27,7 @@ final class RunningGroup {
      */
     private static final int FEW_BYTES = 8 << 10;
 
-    /** A steady group may exceed its share of the memory for executed slots by this many bytes. */
+    /** A group on its {@link SlotPath} may exceed its share of the memory for executed slots by this many bytes. */
     private static final int STEADY_BYTES = 64 << 10;
 
     private final HostLoop loop;
@@ -210,7 +211,7 @@ final class RunningGroup {
             return false;
         }
         afterTurn(true);
-        // A visit resends lost messages, so a leader that has not proposed for an election timeout gets one.
+        // Schedule a visit for a leader that does not propose for an election timeout, to resend lost messages.
         loop.tickScheduler()
                 .steady(place, replica.isLeader() ? Math.min(visitNanos, loop.electionNanos()) : visitNanos);
         return true;
@@ -241,8 +242,9 @@ final class RunningGroup {
     }
 
     /**
-     * If the group is calm, the apply thread does not wake the loop merely to report that the group's slots have been
-     * executed.
+     * Passes a turn's output to the host's threads, and updates the group's status and backlog. If the group is calm
+     * (see {@link #FEW_BYTES}), the apply thread does not wake the loop merely to report that the group's slots have
+     * been executed.
      */
     private void afterTurn(boolean isCalm) {
         apply.wakeLoop(!isCalm);

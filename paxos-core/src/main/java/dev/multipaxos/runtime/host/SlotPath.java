@@ -155,7 +155,8 @@ final class SlotPath implements ProposalWindow.Group {
         bytes = 0;
         if (replica.top() - evictedAt >= SLOTS_PER_EVICTION && (isAdmitted || !leads())) {
             evictedAt = replica.top();
-            driver.handle(SHED); // The record that this needs shares its fsync with a vote.
+            // Evict executed slots now, so that the commit marker that eviction needs shares an fsync with a vote.
+            driver.handle(SHED);
         }
         return isAdmitted ? 1 : 0;
     }
@@ -183,9 +184,9 @@ final class SlotPath implements ProposalWindow.Group {
             place = host.window().occupy();
             proposedNanos = host.nowNanos();
             hasRemoteVote = false;
-            announcedUpTo = replica.chosenUpTo(); // The proposal has carried it.
+            announcedUpTo = replica.chosenUpTo(); // The proposal has announced the chosen prefix.
         } else {
-            hasRemoteVote = true; // The turn may have handled one.
+            hasRemoteVote = true; // The turn may have handled another member's vote.
             announceSoon();
         }
         return true;
@@ -261,7 +262,10 @@ final class SlotPath implements ProposalWindow.Group {
         }
     }
 
-    /** A vote that arrives after the slot was chosen is dropped, as any message may be. */
+    /**
+     * Passes a vote to the protocol, unless no slot is in flight and the vote reports no newly chosen slot. Dropping
+     * such a late vote is safe, because the protocol tolerates the loss of any message.
+     */
     private boolean onVote(Envelope envelope, Message.Accepted vote) {
         if (replica.slotsInFlight() > 0 || vote.chosenUpTo() > replica.chosenUpTo()) {
             hasRemoteVote = true;
@@ -272,7 +276,10 @@ final class SlotPath implements ProposalWindow.Group {
         return true;
     }
 
-    /** Sends the messages that have waited for the disk. A leader's own vote waits for the vote of another member. */
+    /**
+     * Sends the messages that have waited for the disk. A leader with a slot in flight postpones this, and the counting
+     * of its own vote, until another member's vote arrives, unless the leader is the only member.
+     */
     void onWritten() {
         if (leads() && replica.slotsInFlight() > 0 && !hasRemoteVote && members.length > 1) {
             return;
@@ -325,7 +332,10 @@ final class SlotPath implements ProposalWindow.Group {
         }
     }
 
-    /** Any thread may call this. A race only causes an additional turn. */
+    /**
+     * Queues the group for a place in the window, unless it is already waiting. Any thread may call this; a race only
+     * causes an additional turn.
+     */
     private void request() {
         if (!isWaiting) {
             isWaiting = true;
@@ -344,7 +354,10 @@ final class SlotPath implements ProposalWindow.Group {
         owner.turn();
     }
 
-    /** Leaves the announcement of chosen slots to the next proposal if one is likely, and no follower waits. */
+    /**
+     * Notifies the followers of newly chosen slots. If another proposal is likely and no follower is waiting, the
+     * notification is delayed, so that the next proposal can carry it.
+     */
     private void announceSoon() {
         long chosen = replica.chosenUpTo();
         if (announcedUpTo >= chosen) {

@@ -30,7 +30,10 @@ final class SlotPaths implements PeerFrames {
         this.hosts = hosts;
     }
 
-    /** Sets whether the host can accept values without asking each group's admission control. */
+    /**
+     * Enables or disables all paths. They may be enabled only while the host can accept values without asking each
+     * group's admission control.
+     */
     void enable(boolean now) {
         isEnabled = now;
     }

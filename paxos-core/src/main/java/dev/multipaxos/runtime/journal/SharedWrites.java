@@ -22,7 +22,8 @@ public final class SharedWrites {
     /** One group's queue. */
     public final class Queue extends JournalQueue {
         private final Runnable written;
-        // The position of this group's part in the open batch. A reference to the part would cost a write barrier.
+        // The batch number and the index of this group's latest Part. These are stored as numbers, because storing a
+        // reference to the Part would cost a garbage collector write barrier.
         private long inBatch = -1;
         private int index;
         private long backlog;

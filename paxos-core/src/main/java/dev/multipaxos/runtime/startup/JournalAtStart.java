@@ -29,8 +29,9 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     private long bytes; // the size of the records after beginSlot
     private long damagedUpTo = -1;
     private @Nullable RestartPoint restartPoint;
-    // whether the journal shows a vote; this version writes no vote before the storage id is confirmed, but earlier
-    // versions did
+    // Whether the journal shows that this node has voted, or may have voted in lost records. A vote also counts as
+    // confirmation of the storage id (the identity of the data directory): this version votes only after the id is
+    // confirmed, but earlier versions wrote votes without that confirmation.
     private boolean voted;
 
     /**
@@ -116,8 +117,9 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     }
 
     /**
-     * {@return whether this data directory counts as having voted} It also counts if it may have voted, was allowed to
-     * vote, or holds its cluster's history.
+     * {@return whether this data directory must be treated as having voted} That is the case if the journal contains a
+     * vote, has lost records (which may have been votes), or records that the storage id is confirmed (which allowed
+     * the node to vote). It is also the case if the directory holds history from a restore or an installed snapshot.
      */
     boolean hasVoted() {
         return restored

@@ -24,7 +24,7 @@ abstract class GroupMachine {
         this.group = group;
     }
 
-    /** {@return the reporting part of a running replica's state machine, or null if it has none} */
+    /** {@return the {@code GroupMachine} of a running replica, or null if it has none} */
     static @Nullable GroupMachine of(HostedGroup.@Nullable Open<?, ?, ?> open) {
         Object machine = open == null ? null : open.machine();
         Object inner = machine instanceof SimulatedStore stored ? stored.machine() : machine;

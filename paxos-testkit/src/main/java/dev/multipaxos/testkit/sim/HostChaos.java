@@ -33,7 +33,7 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
     private final HostSwarm swarm;
     private final SimulatedNetwork network;
     private final List<String> names;
-    private String name = ""; // the group that the current strike aims at
+    private String name = ""; // the group that the current fault targets
 
     /** Begins the injection of faults into the groups of a load. */
     HostChaos(SimulatedHosts<H> world, HostSwarm swarm, SimulationConfig config, HostLoad load) {

@@ -143,7 +143,10 @@ final class HostInvariantChecker {
         return number == BootstrapConfig.CATALOG ? new Part(catalog, host) : parts.get(key(host, number));
     }
 
-    /** {@return a number that identifies a placement} The initial placements of a group all have the same number. */
+    /**
+     * {@return a unique key for a placement (a group's replica on one host)} The key includes the host, because the
+     * initial placements of a group all have the same number.
+     */
     static long key(int host, int number) {
         return (long) host << 32 | number;
     }

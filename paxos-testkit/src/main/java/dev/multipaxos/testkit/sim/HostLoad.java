@@ -41,7 +41,7 @@ final class HostLoad {
         return names;
     }
 
-    /** {@return whether another call is allowed} */
+    /** Counts an attempted call, and returns whether it is within the run's limit. */
     boolean mayAsk() {
         return asked++ < callsMax;
     }
@@ -88,7 +88,10 @@ final class HostLoad {
         }
     }
 
-    /** Calls many groups, each at a few of its hosts, which are mostly followers. */
+    /**
+     * Sends one to three calls to each of up to 256 busy groups. Each call goes to a random replica, so most calls
+     * reach a follower.
+     */
     private void burst() {
         int first = random.nextInt(busy.size());
         int called = 0;

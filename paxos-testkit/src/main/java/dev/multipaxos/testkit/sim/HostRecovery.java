@@ -28,7 +28,7 @@ final class HostRecovery {
     /** A timer that is due later than this is not awaited. */
     private static final long TIMER_MILLIS = 10_000;
 
-    /** A group whose timer fires this often without any call is not expected to become quiescent. */
+    /** A group whose timer fires this many times without any call is not expected to become quiescent. */
     private static final int PERIODIC_TIMERS = 3;
 
     /** The number of groups that the simulated threads serve well within one heartbeat interval. */
@@ -312,8 +312,8 @@ final class HostRecovery {
     }
 
     /**
-     * Does the same as {@link #checkAllServe} for groups that have leaders and no faults. Most calls may then not even
-     * wait for a heartbeat.
+     * Like {@link #checkAllServe}, but also checks latency, for groups that have leaders and no faults. Half of the
+     * calls must complete within one heartbeat interval, plus one interval per {@link #GROUPS_PER_HEARTBEAT} groups.
      */
     void checkAllServePromptly() {
         List<CompletableFuture<Long>> calls = callAll();

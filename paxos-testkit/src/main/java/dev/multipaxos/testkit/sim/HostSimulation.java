@@ -11,7 +11,10 @@ final class HostSimulation implements SimulationRun {
 
     private static final int CLIENTS_MAX = 32;
 
-    /** The time within which a healed group must serve a remote client, which tries random hosts, in timeouts. */
+    /**
+     * The number of election timeouts within which a group must serve a remote client after the faults have ended. The
+     * client tries random hosts.
+     */
     private static final int CLIENT_ELECTIONS = 40;
 
     private final long seed;

@@ -7,14 +7,14 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * The random choices of one run of hosts.
+ * The randomly chosen parameters of one simulation of hosts.
  *
  * @param hosts the number of initial hosts
  * @param groups the number of group names
  * @param segmentBytes the size of a journal segment
  * @param snapshotEveryBytes the growth of a journal between two compactions
  * @param keepBytes the size of the compacted part of a journal that is kept
- * @param chaosMicros the mean time between two strikes
+ * @param chaosMicros the mean time between two fault injections
  * @param lossyHost the only host whose disk may be corrupted
  * @param faults the enabled faults
  * @param without the faults that were chosen but are suppressed
@@ -31,7 +31,7 @@ record HostSwarm(
         Set<Fault> without)
         implements Scenario {
 
-    /** From this number of groups on, many groups receive calls at the same moment. */
+    /** With at least this many groups, {@link HostLoad} also sends bursts of calls to many groups simultaneously. */
     static final int MANY_GROUPS = 20;
 
     /** The fewest replicas with which a group survives the loss of one disk. */
@@ -83,7 +83,8 @@ record HostSwarm(
 
     /** {@return the number of hosts, including retired ones, up to which new hosts join while faults are injected} */
     int hostsMax() {
-        return hosts == 1 ? 1 : hosts + HOSTS_JOINING; // A lone initial host would have to be restarted first.
+        // No host joins a lone initial host, because that host would have to be restarted first.
+        return hosts == 1 ? 1 : hosts + HOSTS_JOINING;
     }
 
     /** {@return whether a host is a witness} */

@@ -45,7 +45,10 @@ final class HostedGroupClient extends RemoteClient {
         return group.checker.id;
     }
 
-    /** While faults are injected, the client keeps calling a removed group, which must not serve it. */
+    /**
+     * Returns whether the faults have ended and the client's group is removed or being removed. While faults are
+     * injected, the client keeps calling a removed group, to check that the group does not serve it.
+     */
     @Override
     boolean isObsolete() {
         if (!world.isCalm() || world.up().isEmpty()) {

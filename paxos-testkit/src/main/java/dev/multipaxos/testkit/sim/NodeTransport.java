@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The transport of a standalone node. The node's wiring names the protocol message in each frame. */
+/**
+ * The simulated transport of a standalone node. Before the node sends a protocol message, the message is passed to
+ * {@link #nextMessage(Message)}, so that the network knows the frame's content without decoding it.
+ */
 final class NodeTransport extends SimulatedTransport {
 
     private final SimulatedNode node;

@@ -200,7 +200,8 @@ abstract class SimulatedHost extends SimulatedProcess {
         life++;
         starts++;
         note(Step.Kind.START, () -> "starts");
-        world.network.closeConnectionsTo(id); // After a power loss, the peers have not noticed anything yet.
+        // Close the old connections, which the peers still consider open after a power loss.
+        world.network.closeConnectionsTo(id);
         transport = new SimulatedTransport(world.network, this) {
             @Override
             SimulatedNetwork.Parcel parcel(int peer, Bytes frame) {

@@ -218,7 +218,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
         await(what, within, isTrue, group -> true);
     }
 
-    /** Does the same for a condition on groups. A failure describes only the groups that are late. */
+    /** Advances the time until the condition holds. On a timeout, describes only groups that match {@code isLate}. */
     void await(String what, Duration within, BooleanSupplier isTrue, Predicate<GroupEntry> isLate) {
         long until = nanoTime() + within.toNanos();
         while (!isTrue.getAsBoolean()) {

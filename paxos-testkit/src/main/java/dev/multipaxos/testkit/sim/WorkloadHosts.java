@@ -47,8 +47,9 @@ final class WorkloadHosts extends SimulatedHosts<WorkloadHost> {
     }
 
     /**
-     * Defines the types, and returns the names of the given number of groups. The workloads take turns. A {@link
-     * GroupWorkload} names its own groups, and the other workloads share their names.
+     * Defines one group type per workload, and returns {@code count} group names, which are assigned to the workloads
+     * round-robin. A {@link GroupWorkload} supplies the names of its own groups. A group with any other name may be
+     * created with any workload that is not a {@code GroupWorkload}.
      */
     List<String> define(List<? extends Workload<?, ?>> workloads, int count) {
         List<String> unnamed = new ArrayList<>();

@@ -53,7 +53,10 @@ public final class PositionReport {
         }
     }
 
-    /** {@return a replica's position} Quorums of zones cannot be expressed as a number, so they are never idle. */
+    /**
+     * {@return a replica's position} A replica whose group uses zone quorums is never reported as idle, because such a
+     * quorum cannot be expressed as a number of replicas.
+     */
     static GroupPosition of(int group, Replica replica) {
         Configuration members = replica.register().members();
         boolean isIdle = replica.isAtRest()

@@ -48,7 +48,9 @@ final class LogTail {
     }
 
     /**
-     * Removes the records of the first slots of a range, and those of all earlier slots.
+     * Removes and returns the latest record of each slot from {@code slotFrom} to {@code slotTo}. Stops early at a
+     * missing slot, or before a further record would exceed {@code maxBytes}. Also discards the records of all earlier
+     * slots.
      *
      * @return the records of the first slots of the range; empty if the journal must be read instead
      */

@@ -34,7 +34,10 @@ public final class GroupWarnings {
 
     private static final int CAUSES_MAX = 16;
 
-    /** Some statements log a text that is already complete. Its numbers and hashes differ from group to group. */
+    /**
+     * Matches numbers and hashes, which are ignored when warnings are compared. Some statements log preformatted text,
+     * in which these values differ from group to group.
+     */
     private static final Pattern NUMBERS = Pattern.compile("\\b[a-f]*+\\d\\w*+");
 
     /** The repetitions of one kind of warning that have not been logged yet. */

@@ -44,7 +44,10 @@ public final class ClientRuntime {
     private final Callbacks callbacks;
     private final Cluster cluster;
 
-    /** The groups that the next sweep checks. Every group with pending calls is in this set or in {@link #watching}. */
+    /**
+     * The groups that the next {@link #sweep} checks for timeouts and retries. Every group with pending calls is in
+     * this set or in {@link #watching}.
+     */
     private final Set<GroupClient> busy = new LinkedHashSet<>();
 
     /** The groups that only wait for watched results. There may be thousands, so they are checked less often. */

@@ -136,7 +136,8 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         if (calls.nearestReads().hasTimedOut(now, connector.retryNanos())) {
             nearest.failed("it did not respond to a read, and may be lagging");
         }
-        // A pending command or query would cause a redirect to the leader anyway.
+        // Leave a member that cannot handle the pending membership calls. That is unnecessary while a command or query
+        // needs the leader, because that call causes a redirect to the leader anyway.
         if (!membershipCalls.isEmpty() && !leader.knowsChanges() && !calls.needsLeader()) {
             leader.leave("it does not support membership changes");
         }
