@@ -242,6 +242,7 @@ public record ParsedStatement(
             if (token.kind() == SqlText.Kind.WORD) {
                 String word = word(tokens, i);
                 if (VOLATILE_WORDS.contains(word)
+                        || (word.equals("strftime") && word(tokens, i + 3).equals(")"))
                         || (CLOCK_FUNCTIONS.contains(word)
                                 && word(tokens, i + 2).equals(")"))) {
                     return true;

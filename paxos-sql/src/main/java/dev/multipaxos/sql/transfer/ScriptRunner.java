@@ -186,7 +186,7 @@ public final class ScriptRunner {
     /** Executes the next statement or command, or adds it to the batch. Returns false at the end of the script. */
     private boolean read(ScriptReader script) throws IOException {
         Item item = null;
-        List<ParsedStatement> statements = new ArrayList<>();
+        List<Checked> statements = new ArrayList<>();
         try {
             item = script.next();
             if (item == null) {
@@ -194,7 +194,8 @@ public final class ScriptRunner {
             } else if (!item.isCommand()) {
                 for (SqlText written : SqlText.statements(item.text())) {
                     for (SqlText statement : DumpStatements.translate(written)) {
-                        statements.add(ParsedStatement.of(statement));
+                        statements.add(new Checked(
+                                statement.text(), ParsedStatement.of(statement).kind()));
                     }
                 }
             }
@@ -209,7 +210,7 @@ public final class ScriptRunner {
             place = here;
             execute(DotCommand.parse(item.text()));
         }
-        for (ParsedStatement statement : statements) {
+        for (Checked statement : statements) {
             execute(statement, here);
         }
         return true;
@@ -219,7 +220,10 @@ public final class ScriptRunner {
         return new Place(script.name(), line, line);
     }
 
-    private void execute(ParsedStatement parsed, Place here) throws IOException {
+    /** A statement as it was written. The parsed text must not be sent, because the server would rewrite it again. */
+    private record Checked(String text, ParsedStatement.Kind kind) {}
+
+    private void execute(Checked parsed, Place here) throws IOException {
         Statement statement =
                 Statement.newBuilder().setSql(parsed.text()).setAnyResult(true).build();
         rolledBack = parsed.kind() == ParsedStatement.Kind.ROLLBACK;

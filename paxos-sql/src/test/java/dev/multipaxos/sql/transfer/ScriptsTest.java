@@ -131,4 +131,10 @@ class ScriptsTest {
                 .hasMessageContaining("missing.sql does not exist");
         assertThat(cluster.column("SELECT n FROM t")).isEmpty();
     }
+
+    @Test
+    void a_script_can_read_the_schema_table() throws IOException {
+        run("CREATE TABLE t(name); SELECT * FROM sqlite_schema; INSERT INTO t SELECT name FROM sqlite_master;");
+        assertThat(cluster.column("SELECT name FROM t")).containsExactly("t");
+    }
 }
