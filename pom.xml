@@ -72,8 +72,10 @@
       HostPlacementSearchTest, ImpostorFaultsTest, LeakCheckTest, RangeModelTest, ReductionTest, SimulationTest, TimersTest
     </searches>
     <test.excludes>**/*$*, PlantedBugsTest, DeterminismTest, ExitTest, ${searches}</test.excludes>
+    <!-- Netty tracks every buffer. A stack trace for each read and write would stall its threads for many seconds. -->
+    <test.leaks>-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</test.leaks>
     <!-- Most tests end before the optimizing compiler pays for its work. -->
-    <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -Dio.netty.leakDetection.level=paranoid</test.jvm>
+    <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m ${test.leaks}</test.jvm>
     <!-- The tests that check log output must read Logback's modules. -->
     <test.reads/>
     <examples.processes>**/HelloCounterIT.java</examples.processes>
@@ -351,7 +353,7 @@
               </goals>
               <configuration>
                 <forkCount>2</forkCount>
-                <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -Dio.netty.leakDetection.level=paranoid ${test.reads}</argLine>
+                <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC ${test.leaks} ${test.reads}</argLine>
                 <includes>
                   <include>${searches}</include>
                 </includes>

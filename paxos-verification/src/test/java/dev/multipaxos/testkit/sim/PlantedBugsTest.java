@@ -64,6 +64,10 @@ class PlantedBugsTest {
         String found = planted.apply(recorded.seeds().get(0));
         for (long seed = 1; found == null && seed <= most(recorded); seed++) {
             found = planted.apply(seed);
+            if (found != null) {
+                System.out.println("the recorded seed of " + bug.name() + " is stale, and seed " + seed
+                        + " catches it; run bin/planted-bugs --record " + bug.name());
+            }
         }
         return Optional.ofNullable(found);
     }

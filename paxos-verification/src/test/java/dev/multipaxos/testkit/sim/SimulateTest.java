@@ -30,7 +30,7 @@ class SimulateTest {
     @Test
     void the_result_does_not_depend_on_the_number_of_threads() {
         // Matches only the final summary. A run of more than 5 s also prints its progress in the same format.
-        Pattern counts = Pattern.compile("(.* events), [0-9,]+ events/s(, .*; no violation; .*)");
+        Pattern counts = Pattern.compile("(6 seeds, [0-9,]+ events), [0-9,]+ events/s(, .*; no violation; .*)");
         Matcher one = counts.matcher(command("--seeds", "6", "--first", "1", "--events", "1000"));
         Matcher two = counts.matcher(command("--seeds", "6", "--first", "1", "--events", "1000", "--threads", "2"));
 
