@@ -3,9 +3,8 @@ package dev.multipaxos;
 import dev.multipaxos.runtime.store.Resources;
 
 /**
- * A state machine that hands out immutable views of its state, so that slow reads do not delay commands. Client queries
- * and {@link StateReader#readView} then run on query threads, at every consistency level. Watches are still
- * re-evaluated on the apply thread.
+ * A state machine that hands out immutable views of its state, so that slow reads do not delay commands. The queries
+ * and watches of clients, and {@link StateReader#readView}, then run on query threads, at every consistency level.
  *
  * @param <C> the type of commands and client queries
  * @param <R> the type of their results
@@ -32,7 +31,7 @@ public interface ViewStateMachine<C, R, V extends AutoCloseable> extends StateMa
      */
     R query(Context at, C query, V view);
 
-    /** Opens a view and executes the query on the calling thread. Watches and the test kit use this method. */
+    /** Opens a view and executes the query on the calling thread. The test kit uses this method. */
     @Override
     default R query(Context at, C query) {
         V view = view();

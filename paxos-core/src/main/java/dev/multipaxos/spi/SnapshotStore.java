@@ -235,7 +235,7 @@ public interface SnapshotStore {
 
     /**
      * Deletes the snapshots of a group that end before a slot, including the newest. The node calls this method when a
-     * state machine's own store and the trimmed journal have both passed that slot. An open snapshot stays readable
+     * state machine's own store covers them, and no other member needs them. An open snapshot stays readable
      * until its last reader closes. A crash may leave some snapshots undeleted. The default deletes nothing.
      *
      * @param group the group

@@ -9,7 +9,7 @@ public final class Names {
     private Names() {}
 
     /**
-     * Validates a name. Names are compared exactly, so with invisible characters two different names could look the
+     * Validates a name. Names are compared exactly, so with control characters two different names could look the
      * same. Such characters are therefore rejected.
      */
     public static String check(String of, String name, int bytesMax) {

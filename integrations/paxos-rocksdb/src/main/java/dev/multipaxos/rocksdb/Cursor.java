@@ -16,8 +16,11 @@ import org.rocksdb.Slice;
 final class Cursor implements Spliterator<KeyValue> {
     private final RocksReader reader;
     private final boolean isReversed;
-    private final ArrayDeque<AbstractNativeReference> natives = new ArrayDeque<>(4); // empty once closed
-    private final RocksIterator iterator;
+    private final ArrayDeque<AbstractNativeReference> natives = new ArrayDeque<>(4);
+    private final ColumnFamilyHandle family;
+    private final KeyRange range;
+    private final long scope;
+    private @Nullable RocksIterator current;
     private byte @Nullable [] lastKey;
     private long version;
     private boolean isExhausted;
@@ -25,6 +28,14 @@ final class Cursor implements Spliterator<KeyValue> {
     Cursor(RocksReader reader, ColumnFamilyHandle family, KeyRange range) {
         this.reader = reader;
         this.isReversed = range.isReversed();
+        this.family = family;
+        this.range = range;
+        this.scope = reader.scope();
+    }
+
+    private RocksIterator open() {
+        reader.register(this);
+        version = -1; // The new iterator has to seek.
         byte[] from = range.from();
         byte[] before = range.before();
         // With a prefix extractor and without total order, the rows would depend on each member's compactions.
@@ -35,7 +46,8 @@ final class Cursor implements Spliterator<KeyValue> {
         if (before != null) {
             options.setIterateUpperBound(own(new Slice(before)));
         }
-        this.iterator = own(reader.iterator(family, options));
+        current = own(reader.iterator(family, options));
+        return current;
     }
 
     private <T extends AbstractNativeReference> T own(T object) {
@@ -56,10 +68,11 @@ final class Cursor implements Spliterator<KeyValue> {
     }
 
     private @Nullable KeyValue next() {
-        if (natives.isEmpty()) {
+        if (scope != reader.scope()) {
             throw new IllegalStateException("this scan is closed: collect its rows before its query or command ends");
         }
-        move();
+        RocksIterator iterator = current == null ? open() : current;
+        move(iterator);
         if (iterator.isValid()) {
             lastKey = iterator.key();
             return new KeyValue(lastKey.clone(), iterator.value());
@@ -69,17 +82,17 @@ final class Cursor implements Spliterator<KeyValue> {
         } catch (RocksDBException e) {
             throw reader.database.failed(e);
         } finally {
-            close();
+            release();
         }
         isExhausted = true;
         return null;
     }
 
-    private void move() {
+    private void move(RocksIterator iterator) {
         if (lastKey != null && version == reader.version()) {
-            step();
+            step(iterator);
         } else if (lastKey != null) {
-            seekPast(lastKey); // A write has made the iterator's position unreliable.
+            seekPast(iterator, lastKey); // A write has made the iterator's position unreliable.
         } else if (isReversed) {
             iterator.seekToLast();
         } else {
@@ -88,18 +101,18 @@ final class Cursor implements Spliterator<KeyValue> {
         version = reader.version();
     }
 
-    private void seekPast(byte[] key) {
+    private void seekPast(RocksIterator iterator, byte[] key) {
         if (isReversed) {
             iterator.seekForPrev(key);
         } else {
             iterator.seek(key);
         }
         if (iterator.isValid() && Arrays.equals(iterator.key(), key)) {
-            step();
+            step(iterator);
         }
     }
 
-    private void step() {
+    private void step(RocksIterator iterator) {
         if (isReversed) {
             iterator.prev();
         } else {
@@ -107,10 +120,12 @@ final class Cursor implements Spliterator<KeyValue> {
         }
     }
 
-    void close() {
+    /** Frees the native iterator. If the scan continues, it opens another one. */
+    void release() {
         synchronized (reader) {
             natives.forEach(AbstractNativeReference::close);
             natives.clear();
+            current = null;
             reader.forget(this);
         }
     }

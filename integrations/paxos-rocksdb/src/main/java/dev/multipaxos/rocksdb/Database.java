@@ -56,6 +56,9 @@ final class Database implements AutoCloseable {
                 .map(name -> new ColumnFamilyDescriptor(name.toArray(), options.family(name.toUtf8())))
                 .toList();
         DBOptions general = options.general().setCreateIfMissing(mode == Mode.CREATE);
+        if (mode == Mode.READ_ONLY) {
+            general.setMaxOpenFiles(32); // A verification must not double the open files of the process.
+        }
         this.db = mode == Mode.READ_ONLY
                 ? RocksDB.openReadOnly(general, path.toString(), descriptors, handles)
                 : RocksDB.open(general, path.toString(), descriptors, handles);
@@ -149,12 +152,15 @@ final class Database implements AutoCloseable {
         }
     }
 
-    void checkpoint(Path target) {
+    void checkpoint(Path target) throws IOException {
         checkHealthy();
         try (Checkpoint checkpoint = Checkpoint.create(db)) {
             checkpoint.createCheckpoint(target.toString());
         } catch (RocksDBException e) {
-            throw failed(e);
+            if (StoreErrors.isCorruption(e)) {
+                throw failed(e);
+            }
+            throw new IOException("RocksDB reports: " + e.getMessage(), e);
         }
     }
 

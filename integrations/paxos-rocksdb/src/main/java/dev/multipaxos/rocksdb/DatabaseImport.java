@@ -52,7 +52,8 @@ final class DatabaseImport {
         } else if (source == null) {
             return;
         } else if (!directory.databases().isEmpty()) {
-            if (!Files.exists(marker)) {
+            if (!Files.exists(marker)
+                    || !Files.readString(marker).equals(source.normalize().toString())) {
                 throw new IOException(
                         source + " cannot be imported, because " + store
                                 + " already has a database. Remove importFrom, or bootstrap a new cluster in empty directories");
@@ -62,7 +63,7 @@ final class DatabaseImport {
         Path staged = directory.root().resolve("importing");
         try {
             new DatabaseImport(store, locate(source), staged).stage();
-            Files.write(marker, new byte[0]);
+            Directories.sync(Files.writeString(marker, source.normalize().toString()));
             Directories.sync(directory.root());
             directory.promote(staged);
         } finally {
@@ -110,8 +111,13 @@ final class DatabaseImport {
         } catch (StoreFailedException e) {
             throw refusal(
                     "RocksDB reports: "
-                            + Objects.requireNonNullElse(e.getCause(), e).getMessage()
-                            + ". Check that its own program can open it, and that withFamilyOptions sets the same comparators and merge operators");
+                            + String.valueOf(Objects.requireNonNullElse(e.getCause(), e)
+                                            .getMessage())
+                                    .replace(staged.toString(), source.toString())
+                            + (e.getCause() instanceof RocksDBException cause && StoreErrors.isCorruption(cause)
+                                    ? ". The database is corrupt; if no file is named, check its write-ahead log (*.log in "
+                                            + logDirectory + "). Repair it, or import an intact copy"
+                                    : ". Check the free space, and that withFamilyOptions sets the same comparators and merge operators"));
         }
     }
 

@@ -1,7 +1,10 @@
 package dev.multipaxos.rocksdb;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Properties;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
@@ -71,7 +74,7 @@ final class DatabaseOptions implements AutoCloseable {
     }
 
     ColumnFamilyOptions family(String name) {
-        ColumnFamilyOptions options = own(new ColumnFamilyOptions())
+        ColumnFamilyOptions options = own(withStableBottomLevel())
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setTableFormatConfig(new BlockBasedTableConfig()
                         .setBlockCache(memory.cache())
@@ -97,6 +100,20 @@ final class DatabaseOptions implements AutoCloseable {
             options.setTableFormatConfig(table.setBlockCache(memory.cache()));
         }
         return options;
+    }
+
+    /**
+     * By default, closing a view makes RocksDB rewrite each file of the bottom level that still has sequence numbers.
+     * The first query would rewrite an imported database on every member, and the members would then share no file.
+     */
+    private static ColumnFamilyOptions withStableBottomLevel() {
+        Properties option = new Properties(); // The Java API has no setter for this option.
+        option.setProperty(
+                "bottommost_file_compaction_delay",
+                String.valueOf(Duration.ofDays(3_650).toSeconds()));
+        return Objects.requireNonNull(
+                ColumnFamilyOptions.getColumnFamilyOptionsFromProps(option),
+                "this version of rocksdbjni is too old; see docs/guide/dependencies.md");
     }
 
     private void refuseIf(boolean isSet, String option, String reason) {

@@ -104,8 +104,8 @@ final class OpenStore {
     CompletableFuture<?> flushLater() {
         return CompletableFuture.runAsync(
                 () -> {
-                    if (acquire()) { // Otherwise the store has been closed or replaced, which has made its slots
-                        // durable.
+                    // A store that has been closed or replaced needs no flush.
+                    if (acquire()) {
                         try {
                             flush();
                         } finally {
@@ -125,7 +125,7 @@ final class OpenStore {
         }
     }
 
-    void checkpoint(Path target) {
+    void checkpoint(Path target) throws IOException {
         flush();
         database.checkpoint(target);
     }

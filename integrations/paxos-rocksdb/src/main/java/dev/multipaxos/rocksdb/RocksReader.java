@@ -1,6 +1,6 @@
 package dev.multipaxos.rocksdb;
 
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -21,9 +21,13 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
     /** The column family of the methods that name none. */
     public static final String DEFAULT_FAMILY = "default";
 
+    /** The maximum number of scans that hold a native iterator. */
+    private static final int ITERATORS_MAX = 64;
+
     final Database database;
-    private final Set<Cursor> cursors = new HashSet<>(); // guarded by this, like every native call
+    private final Set<Cursor> cursors = new LinkedHashSet<>(); // guarded by this, like every native call
     private boolean isDisposed;
+    private long scope; // A scan is valid until this number changes.
 
     RocksReader(Database database) {
         this.database = database;
@@ -73,8 +77,8 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
     public final synchronized Stream<KeyValue> scan(String family, KeyRange range) {
         checkOpen();
         Cursor cursor = new Cursor(this, database.family(family), Objects.requireNonNull(range, "range"));
-        cursors.add(cursor);
-        return StreamSupport.stream(cursor, false).onClose(cursor::close);
+
+        return StreamSupport.stream(cursor, false).onClose(cursor::release);
     }
 
     abstract byte @Nullable [] read(ColumnFamilyHandle family, byte[] key) throws RocksDBException;
@@ -95,13 +99,26 @@ public abstract sealed class RocksReader permits RocksView, RocksTransaction {
         database.checkHealthy();
     }
 
+    final long scope() {
+        return scope;
+    }
+
+    /** Registers a native iterator. Unfinished scans, such as those of findFirst, must not pin memory without limit. */
+    final void register(Cursor cursor) {
+        if (cursors.size() == ITERATORS_MAX) {
+            cursors.iterator().next().release();
+        }
+        cursors.add(cursor);
+    }
+
     final void forget(Cursor cursor) {
         cursors.remove(cursor);
     }
 
     final void closeCursors() {
+        scope++;
         if (!cursors.isEmpty()) {
-            List.copyOf(cursors).forEach(Cursor::close);
+            List.copyOf(cursors).forEach(Cursor::release);
         }
     }
 

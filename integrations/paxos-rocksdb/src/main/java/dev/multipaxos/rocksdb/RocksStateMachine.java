@@ -2,6 +2,7 @@ package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Snapshot;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.ViewStateMachine;
 import dev.multipaxos.files.Directories;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
 
 /**
  * A state machine whose state is a RocksDB database. A subclass applies commands to a transaction and runs queries on a
@@ -71,7 +73,7 @@ public abstract class RocksStateMachine<C, R>
      * Returns the transaction for {@link #onTimer} and {@link #sessionEnded}.
      *
      * @param at the context that the method received
-     * @return the transaction, which is valid only during that method
+     * @return the transaction, which is valid only during that method and cannot be rolled back
      * @throws IllegalStateException if the context is that of a query
      */
     protected final RocksTransaction transaction(Context at) {
@@ -107,6 +109,7 @@ public abstract class RocksStateMachine<C, R>
     @Override
     public final R apply(Context at, C command) {
         RocksTransaction transaction = transaction(at);
+        transaction.beginCommand();
         try {
             return apply(at, command, transaction);
         } finally {
@@ -155,7 +158,7 @@ public abstract class RocksStateMachine<C, R>
     }
 
     @Override
-    public final void checkpoint(Path target) {
+    public final void checkpoint(Path target) throws IOException {
         current().checkpoint(target);
     }
 
@@ -163,6 +166,12 @@ public abstract class RocksStateMachine<C, R>
     public final void verifyCheckpoint(Path checkpoint) throws IOException {
         try (Database copy = Database.open(store, checkpoint, Database.Mode.READ_ONLY)) {
             copy.verify();
+        } catch (StoreFailedException e) {
+            // All members take a checkpoint for a lagging member, so a lack of resources must not stop them.
+            if (e.getCause() instanceof RocksDBException cause && !StoreErrors.isCorruption(cause)) {
+                throw new IOException(checkpoint + " cannot be verified: " + cause.getMessage(), cause);
+            }
+            throw e;
         }
     }
 

@@ -101,7 +101,7 @@ public final class RocksStore {
 
     /**
      * {@return a store that begins with the data of an existing database} Use it for the only initial member of a new
-     * cluster. The first start links the files and leaves the source unchanged. Later starts ignore the source.
+     * cluster. The first start links the files and leaves the source unchanged. Later starts do not read it.
      *
      * @param existing a closed RocksDB database, or the directory of a store whose cluster is lost
      */

@@ -22,6 +22,7 @@ public final class RocksTransaction extends RocksReader {
     private WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
     private @Nullable Thread writer; // the thread that applies a command; null between commands
     private boolean hasSavePoint; // whether the current command has written
+    private boolean isCommand; // false in onTimer and sessionEnded, whose beginning this class does not see
     private long version;
     private long bytes;
 
@@ -78,7 +79,8 @@ public final class RocksTransaction extends RocksReader {
     }
 
     /**
-     * Deletes the keys of a range one by one. Later commands wait meanwhile, so spread millions over many commands.
+     * Deletes the keys of a range one by one. This blocks later commands, so split a deletion of millions of keys
+     * across many commands.
      *
      * @param family the column family
      * @param range the keys
@@ -111,6 +113,9 @@ public final class RocksTransaction extends RocksReader {
     /** Undoes the writes of the current command, and closes its scans. The command may write again afterwards. */
     public synchronized void rollback() {
         checkWritable();
+        if (!isCommand) {
+            throw new IllegalStateException("rollback works only in apply, not in onTimer or sessionEnded");
+        }
         closeCursors();
         try {
             if (hasSavePoint) {
@@ -143,11 +148,16 @@ public final class RocksTransaction extends RocksReader {
 
     synchronized void begin() {
         writer = Thread.currentThread();
+    }
+
+    synchronized void beginCommand() {
+        isCommand = true;
         hasSavePoint = false;
     }
 
     synchronized void end() {
         writer = null;
+        isCommand = false;
         closeCursors();
         checkOpen();
     }
@@ -161,7 +171,8 @@ public final class RocksTransaction extends RocksReader {
         } catch (RocksDBException e) {
             throw database.failed(e);
         }
-        batch.close(); // A cleared batch would keep its largest size, in each of thousands of groups.
+        // Replace the batch, because clear() keeps its peak allocation, and a host may have thousands of batches.
+        batch.close();
         batch = new WriteBatchWithIndex(true);
         long written = bytes + record.length + ROW_OVERHEAD_BYTES;
         bytes = 0;

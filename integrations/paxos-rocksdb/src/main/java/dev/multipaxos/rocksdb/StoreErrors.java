@@ -1,6 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
+import java.util.stream.Stream;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
@@ -17,6 +18,15 @@ final class StoreErrors {
         return error.getStatus() == null
                 ? Status.Code.Undefined
                 : error.getStatus().getCode();
+    }
+
+    /** {@return whether data is wrong, unreadable or missing} A lack of file descriptors can look like corruption. */
+    static boolean isCorruption(RocksDBException error) {
+        String text = String.valueOf(error.getMessage());
+        return !text.contains("Too many open files")
+                && (code(error) == Status.Code.Corruption
+                        || Stream.of("No such file", "does not exist", "Input/output error")
+                                .anyMatch(text::contains));
     }
 
     static boolean isLocked(RocksDBException error) {
@@ -42,7 +52,7 @@ final class StoreErrors {
             return "is in use by another process or node. Stop that one, or give each member its own directory";
         } else if (code == Status.Code.NotSupported || text.contains("format_version")) {
             return "uses a feature that this RocksDB version or these options lack. Restart this member with the version and options of the member that wrote the files";
-        } else if (code == Status.Code.Corruption || text.contains("No such file") || text.contains("does not exist")) {
+        } else if (isCorruption(error)) {
             return "is corrupt. Check the disk, " + rebuild;
         } else if (code == Status.Code.InvalidArgument) {
             return "does not work with the configured options. Correct withOptions or withFamilyOptions; comparators and merge operators must be those with which the data was written";

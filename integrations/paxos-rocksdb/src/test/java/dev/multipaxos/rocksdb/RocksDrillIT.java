@@ -14,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -251,7 +253,7 @@ class RocksDrillIT {
     }
 
     private static void report(String line) {
-        System.out.println("drill: " + line);
+        System.out.println("drill: " + LocalTime.now(ZoneOffset.UTC).withNano(0) + " " + line);
     }
 
     private MemberProcess member(int id) {

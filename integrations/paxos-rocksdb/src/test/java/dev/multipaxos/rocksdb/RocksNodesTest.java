@@ -14,6 +14,7 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.Timing;
+import dev.multipaxos.Watch;
 import dev.multipaxos.files.Directories;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -129,7 +131,7 @@ class RocksNodesTest {
     }
 
     @Test
-    void a_backup_restores_and_its_snapshot_file_is_deleted_later() throws IOException {
+    void a_backup_restores_and_its_snapshot_file_is_deleted() throws IOException {
         start(1, 1).propose("fill 0 500").join();
         String expected = summary(1);
         Path backup = directory.resolve("backup");
@@ -147,7 +149,6 @@ class RocksNodesTest {
         start(1, 1);
 
         assertThat(summary(1)).isEqualTo(expected);
-        passLog(node(1), tables.values());
         Cluster.await(() ->
                 Stream.of(directory.resolve("journal-1").toFile().list()).noneMatch(name -> name.contains(".snap")));
     }
@@ -236,5 +237,28 @@ class RocksNodesTest {
 
     private Table table(int id) {
         return requireNonNull(tables.get(id));
+    }
+
+    @Test
+    void a_slow_watch_does_not_delay_writes_and_misses_no_change() {
+        start(1, 1).propose("increment").join();
+        List<String> seen = new CopyOnWriteArrayList<>();
+        try (var client = PaxosClient.builder(Codec.utf8(), Codec.utf8())
+                        .servers(addresses.get(0))
+                        .start();
+                Watch watch = client.watch("block", seen::add)) {
+            Cluster.await(() -> table(1).blockedQueries.get() > 0);
+
+            assertThat(node(1).propose("increment")).succeedsWithin(Cluster.LONG);
+
+            table(1).unblocked.complete(true);
+            for (int i = 0; i < 50; i++) {
+                CompletableFuture<String> unused = node(1).propose("pad");
+                String counter = node(1).propose("increment").join();
+                Cluster.await(() -> seen.contains(counter));
+            }
+            assertThat(seen).doesNotHaveDuplicates();
+            assertThat(watch.ended()).isNotDone();
+        }
     }
 }

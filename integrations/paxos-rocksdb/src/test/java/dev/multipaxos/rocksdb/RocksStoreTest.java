@@ -212,6 +212,8 @@ class RocksStoreTest {
         }
         assertThat(Directories.files(source)).isEqualTo(before);
         Directories.delete(source);
+        assertThatThrownBy(new Table(merging.importFrom(directory.resolve("other")))::start)
+                .hasMessageContaining("already has a database");
         try (Table table = new Table(merging)) {
             assertThat(table.start()).isEqualTo(1);
         }
@@ -226,6 +228,15 @@ class RocksStoreTest {
         try (Table table = new Table(store("new").importFrom(directory.resolve("survivor")))) {
             assertThat(table.start()).isEqualTo(DurableStateMachine.EXISTING_DATA);
             assertThat(Table.summary(table.state())).startsWith("5:");
+        }
+    }
+
+    @Test
+    void a_checkpoint_that_cannot_be_created_leaves_the_store_usable() throws IOException {
+        try (Table table = filled(store("a"), 5)) {
+            assertThatThrownBy(() -> table.checkpoint(directory)).isInstanceOf(IOException.class);
+            table.write(transaction -> Table.fill(transaction, 5, 1, 0));
+            assertThat(Table.summary(table.state())).startsWith("6:");
         }
     }
 }

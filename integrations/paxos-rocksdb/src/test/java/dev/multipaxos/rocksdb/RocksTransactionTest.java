@@ -172,4 +172,41 @@ class RocksTransactionTest {
         assertThatThrownBy(() -> requireNonNull(kept.get()).get(bytes("k"))).hasMessageContaining("is closed");
         assertThatThrownBy(rows::toList).hasMessageContaining("is closed");
     }
+
+    @Test
+    void a_rollback_covers_the_whole_command_and_is_refused_in_a_timer() throws IOException {
+        Table.At at = new Table.At(1, Instant.EPOCH);
+        try (Table table = new Table(RocksStore.at(directory))) {
+            table.start();
+            table.transaction(at).put(bytes("timer"), bytes("1"));
+            assertThatThrownBy(() -> table.transaction(at).rollback()).hasMessageContaining("only in apply");
+            table.write(transaction -> {
+                transaction.put(bytes("command"), bytes("1"));
+                table.transaction(at).rollback();
+            });
+            assertThat(table.state().scan(KeyRange.all()).map(KeyValue::key)).containsExactly(bytes("timer"));
+        }
+    }
+
+    @Test
+    void unfinished_scans_pin_a_bounded_amount_of_memory_and_can_still_continue() throws IOException {
+        try (Table table = new Table(RocksStore.at(directory).withMemory(RocksMemory.of(64 << 20)))) {
+            table.start();
+            table.write(transaction -> Table.fill(transaction, 0, 2_000, 0));
+            table.requestFlush().join();
+            Iterator<KeyValue> first = table.state().scan(KeyRange.all()).iterator();
+            assertThat(first.next().key()).isEqualTo(Table.row(0));
+
+            for (int row = 0; row < 2_000; row++) {
+                assertThat(table.state()
+                                .scan(KeyRange.between(Table.row(row), null))
+                                .findFirst())
+                        .isPresent();
+            }
+
+            assertThat(Long.parseLong(requireNonNull(table.property("default", "rocksdb.block-cache-pinned-usage"))))
+                    .isLessThan(4 << 20);
+            assertThat(first.next().key()).isEqualTo(Table.row(1));
+        }
+    }
 }

@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.execution.Watches;
 import dev.multipaxos.runtime.loop.GroupConfig;
+import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
@@ -126,7 +127,9 @@ final class ClientQueries {
         private final AtomicBoolean over = new AtomicBoolean();
         private volatile @Nullable Bytes query; // null once completed
         private @Nullable String topic; // set by the apply thread when the query starts watching
-        private volatile boolean hasView; // whether the query was passed to a query thread
+        private volatile boolean hasView; // whether the first evaluation on a view is in progress
+        private boolean isEvaluating; // whether any evaluation on a view is in progress; apply thread only
+        private boolean isOutdated; // whether the state has changed during that evaluation; apply thread only
         private long reportedNanos; // when the query arrived or was last reported as running
         private volatile boolean waits; // whether the query is waiting for its result to change
 
@@ -144,7 +147,8 @@ final class ClientQueries {
 
         @Override
         public long deadlineNanos() {
-            return deadline;
+            // The first evaluation of a watch may take as long as any other query.
+            return hasView && known != 0 ? deadline + Math.max(0, deadlineNanos - WATCH_NANOS) : deadline;
         }
 
         @Override
@@ -171,6 +175,7 @@ final class ClientQueries {
             if (hasView) { // A retry would only occupy another query thread.
                 reject("the query did not finish within the member's Timing.callDeadline of "
                         + deadlineNanos / 1_000_000 + " ms, which includes the wait for other queries");
+                continueWatch();
             } else if (known == 0) {
                 end(Status.UNKNOWN, Bytes.EMPTY);
             } else if (waits) { // the result has not changed
@@ -199,15 +204,8 @@ final class ClientQueries {
                 return true;
             }
             QueryRunner runner = execution.queryRunner();
-            if (runner != null && known == 0 && !execution.hasService()) {
-                hasView = runner.submit(
-                        () -> execution.openQuery(at, asked),
-                        mayAnswer,
-                        new QueryRunner.Receiver<>(
-                                this::isOver,
-                                result -> respond(result, at.slot()),
-                                thrown -> reject(ReplacedJar.reason(thrown))));
-                return hasView;
+            if (runner != null && !execution.hasService()) {
+                return runOnView(runner, asked, at, mayAnswer);
             }
             Bytes answer;
             try {
@@ -232,6 +230,49 @@ final class ClientQueries {
             }
             respond(answer, at.slot());
             return true;
+        }
+
+        /** Passes the query to a query thread. A watch is registered at the view's slot, so it misses no change. */
+        private boolean runOnView(QueryRunner runner, Bytes asked, StateMachine.Context at, BooleanSupplier mayAnswer) {
+            if (isEvaluating) {
+                isOutdated = true;
+                return true;
+            }
+            QueryRunner.Receiver<Bytes> receiver = new QueryRunner.Receiver<>(
+                    this::isOver,
+                    result -> {
+                        if (known == 0 || Digest.of(result) != known) {
+                            respond(result, at.slot());
+                        }
+                        continueWatch();
+                    },
+                    thrown -> {
+                        reject(ReplacedJar.reason(thrown));
+                        continueWatch();
+                    });
+            isEvaluating = runner.submit(() -> execution.openQuery(at, asked), mayAnswer, receiver);
+            hasView = isEvaluating && !waits;
+            if (isEvaluating && known != 0) {
+                wait(asked);
+            }
+            return isEvaluating;
+        }
+
+        /** Returns from a query thread to the apply thread, which repeats or removes the watch. */
+        private void continueWatch() {
+            if (known == 0) {
+                return;
+            }
+            LoopEvent<CallEvents> evaluated = loop -> apply.runAt(at -> {
+                boolean isDue = isOutdated;
+                hasView = false;
+                isEvaluating = false;
+                isOutdated = false;
+                if (isDue ? !reevaluate(at) : isOver()) {
+                    execution.watches().remove(topic, this);
+                }
+            });
+            mailbox.add(evaluated);
         }
 
         @Override

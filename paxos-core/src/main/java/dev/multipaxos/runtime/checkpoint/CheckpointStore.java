@@ -141,8 +141,8 @@ public final class CheckpointStore implements SnapshotStore {
 
     @Override
     public @Nullable Id latest(int group) throws StorageException {
-        Id newest = renewNewest();
-        return newest != null ? newest : files.latest(group);
+        Outgoing newest = newest();
+        return newest != null ? newest.snapshot.id() : files.latest(group);
     }
 
     @Override

@@ -268,6 +268,11 @@ public final class Applier implements Job {
         tasks.add(new Other(work));
     }
 
+    /** Like {@link #run}, and passes the context of the last executed slot to the task. */
+    public void runAt(Consumer<StateMachine.Context> work) {
+        run(() -> work.accept(at()));
+    }
+
     /**
      * Queues a task that runs before any task that is queued later. The apply thread is not woken just for this task,
      * unless {@link #flushLazyTasks} is called.

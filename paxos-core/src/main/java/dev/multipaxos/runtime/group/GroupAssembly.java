@@ -210,6 +210,10 @@ public final class GroupAssembly {
 
         snapshotJob = new SnapshotJob(node, identity.founding(), snapshotStore, mailbox, time, meters);
         transfers = transfers(wiring, snapshotStore);
+        if (settings.stateMachine() instanceof CheckpointStateMachine<?, ?> machine) {
+            // The snapshot file of a restored backup is a second copy as soon as the store has installed it.
+            transfers.discardBefore(machine.durableSlot() + 1);
+        }
         reader = new LogReader(
                 settings.storage(),
                 settings.group(),

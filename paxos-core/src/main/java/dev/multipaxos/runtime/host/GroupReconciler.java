@@ -243,15 +243,16 @@ final class GroupReconciler {
                 host.storage().delete(number, () -> {});
             }
         }
-        deleteOrphanedStores();
+        deleteOrphanedStores(kept);
         isCurrent = true;
         host.catalog().groups().stream().filter(GroupEntry::ending).forEach(entry -> follow(entry.id()));
         follow();
     }
 
     /** A store is deleted after its part of the journal, so that a restart never opens a half-deleted store. */
-    private void deleteOrphanedStores() {
+    private void deleteOrphanedStores(Set<Integer> open) {
         Set<Integer> live = liveStores();
+        live.addAll(open); // The catalog may have just dropped a group that is still running.
         for (int number : host.stores().foundAtStart()) {
             if (!live.contains(number) && !leftBeforeCurrent.contains(number)) {
                 host.storage().delete(number, () -> host.stores().delete(number));

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.node;
 
+import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
@@ -12,6 +13,7 @@ import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.runtime.startup.EarlyTransport;
 import dev.multipaxos.runtime.startup.MemberStart;
+import dev.multipaxos.runtime.store.Resources;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
 import java.io.IOException;
 import java.util.List;
@@ -50,6 +52,7 @@ public final class NodeStart {
         caller.setContextClassLoader(settings.stateMachine().getClass().getClassLoader());
         boolean interrupted = Thread.interrupted(); // an interrupt would close the file channels
         boolean runs = false;
+        boolean hasRuntime = false; // The runtime closes a managed state machine, even if its constructor fails.
         try {
             checkLibraries(settings);
             JoinConfig joinConfig = settings.joinConfig();
@@ -60,6 +63,7 @@ public final class NodeStart {
                     settings.stateMachine(), settings.timing().callDeadline());
             MemberStart start = MemberStart.of(settings);
             int commandBytesMax = start.bootstrap().record().valueBytesMax();
+            hasRuntime = true;
             NodeRuntime<C, R> node = new NodeRuntime<>(
                     settings,
                     start,
@@ -76,6 +80,9 @@ public final class NodeStart {
                                     StoreFailedException.unwrap(e).getMessage(), e.toString()),
                     e);
         } finally {
+            if (!hasRuntime && settings.stateMachine() instanceof ManagedStateMachine<C, R> managed) {
+                Resources.close(managed, "the state machine");
+            }
             if (!runs) {
                 machine.failed(executed.get());
                 if (settings.transport() instanceof EarlyTransport early) {

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -150,6 +151,9 @@ final class SnapshotSender {
     }
 
     private void offer(int to, SnapshotStore.Id id) {
+        if (store instanceof CheckpointStore checkpoints) {
+            checkpoints.renewNewest(); // Otherwise the next catch-up request would cause another checkpoint.
+        }
         host.sendMessage(to, new ControlMessage.SnapshotOffer(TransferJob.named(id)));
     }
 

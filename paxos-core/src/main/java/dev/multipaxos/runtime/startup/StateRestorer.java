@@ -84,8 +84,11 @@ final class StateRestorer {
             }
             checkAllWasRead(held);
             LOG.warn(
-                    "node {}: its snapshot cannot be used; {}",
+                    "node {}: {}; {}",
                     settings.node(),
+                    opened == DurableStateMachine.LOST
+                            ? "the state machine's own store is lost, and no local snapshot can replace it"
+                            : "its snapshot cannot be used",
                     held < trimmedUpTo
                             ? "the state up to slot " + trimmedUpTo + " must come from the other members"
                             : "the log reaches back to slot " + (held + 1) + " and is executed from there",

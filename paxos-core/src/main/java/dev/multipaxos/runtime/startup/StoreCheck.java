@@ -192,7 +192,7 @@ final class StoreCheck {
                         + ". The store " + problem
                         + ". The store was not changed. Check the paths of both. If the store is a leftover,"
                         + " move it away and start with an empty one. To make its data the initial state of a new cluster, see"
-                        + " DurableStateMachine.EXISTING_DATA",
+                        + " DurableStateMachine.EXISTING_DATA, or RocksStore.importFrom for RocksDB",
                 null);
     }
 

@@ -214,6 +214,9 @@ class CheckpointTransferTest implements TimeSource, TransferContext {
             assertThat(target.checkpointDirectory()).isNotEmptyDirectory();
         }
 
+        assertThat(sender.latest(GROUP))
+                .as("a lookup without an offer does not renew it")
+                .isEqualTo(id);
         sender.step(5);
         nanos = receiver.dueNanos();
         receiver.step(4);
