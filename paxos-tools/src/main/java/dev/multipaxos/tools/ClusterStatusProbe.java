@@ -73,7 +73,10 @@ record ClusterStatusProbe(MemberList list, SortedMap<Integer, Answer> answers) {
         return unreached;
     }
 
-    /** {@return the member that users know by an id} Throws {@link CommandFailed} if there is none. */
+    /**
+     * {@return the member id for an id that the user entered} For a hosted group, the user enters a host id. Throws
+     * {@link CommandFailed} if there is no such member.
+     */
     int member(Target target, int id) {
         if (target.group() == null) {
             answer(id);

@@ -106,7 +106,7 @@ final class KeyRotation {
         checkRunning();
         EncryptionStatus before = storage.encryption();
         if (before.isRotationFinished() && !before.problem().isEmpty()) {
-            storage.reloadKeys(); // the key that was missing may not be needed any more
+            storage.reloadKeys(); // The reported problem may be a missing old key, which is no longer needed.
         }
         EncryptionStatus status = storage.encryption();
         if (status.isRotationFinished() && result.complete(status)) {

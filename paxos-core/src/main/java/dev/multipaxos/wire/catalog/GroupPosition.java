@@ -13,9 +13,9 @@ import java.util.List;
  *
  * @param group the group's id
  * @param chosenUpTo the last slot that the replica knows to be chosen
- * @param idleQuorum 0, unless the replica is a voter of the next slot and has accepted no value after {@code
- *     chosenUpTo}. It is then the size of a phase-1 quorum. If that many replicas report the same slot in this way, no
- *     later slot was chosen before they were asked
+ * @param idleQuorum the size of a phase-1 quorum if the replica is idle, and otherwise 0. Idle means that the replica
+ *     is a voter of the next slot and has accepted no value after {@code chosenUpTo}. If a phase-1 quorum of idle
+ *     replicas reports the same slot, no later slot was chosen before they were asked
  */
 public record GroupPosition(int group, long chosenUpTo, int idleQuorum) {
 
